@@ -26,6 +26,7 @@
 #include "node/auth/auth_service.h"
 #include "node/auth/credentials.h"
 #include "node/auth/fast_token.h"
+#include "node/federation/component.h"
 #include "node/federation/federation_relay.h"
 #include "node/federation/federation_service.h"
 #include "node/im/core/im.h"
@@ -35,7 +36,6 @@
 #include "node/peering/peering_service.h"
 #include "node/push/push_service.h"
 #include "node/thread/loop_call.h"
-#include "node/xmpp/component.h"
 #include "node/xmpp/core/upload_config.h"
 #include "node/xmpp/web/upload_peers.h"
 #include "replication/replica.h"
@@ -377,7 +377,9 @@ static void worker_opened(void *arg)
     worker_look_around(w);
     w->c2s = c2s_service_open(&c2s);
     w->components = component_service_open(
-        &(struct component_config){.loop = w->config.loop, .im = w->config.im}, &c2s.limits);
+        &(struct component_config){
+            .loop = w->config.loop, .im = w->config.im, .uploads = w->config.uploads},
+        &c2s.limits);
     int rc = im_lifecycle_open_worker(w->config.im, w->config.index);
     if (rc == 0 && node->kind == NODE_CONFIG_CENTRAL) {
         w->push = push_service_open(w->config.im, w->config.index);

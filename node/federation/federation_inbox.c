@@ -8,7 +8,6 @@
 #include "base/util/hashmap.h"
 #include "base/util/mem.h"
 #include "node/im/core/packet.h"
-#include "node/im/message/delivery.h"
 #include "node/im/remote/remote_domain.h"
 #include "node/im/remote/remote_peer.h"
 #include "node/peering/peering_context.h"
@@ -105,20 +104,6 @@ static void receipt_settle(struct federation_op *op)
     op->inbox->deferred[op->slot] -= op->needs_record;
 }
 
-/* No retry can commit an item that exceeds COMMAND_SIZE_MAX. */
-static void receipt_too_large(struct im_worker *w, const Peering__Item *item)
-{
-    const Peering__Stanza *stanza = item->body_case == PEERING__ITEM__BODY_STANZA ? item->stanza
-                                    : item->body_case == PEERING__ITEM__BODY_ROOM_REQUEST
-                                        ? item->room_request->stanza
-                                        : NULL;
-    if (!stanza)
-        return;
-    struct packet *p = remote_peer_packet_of(stanza, 0);
-    delivery_bounce(w, p, "resource-constraint");
-    packet_unref(p);
-}
-
 static void receipt_answered(int rc, const Store__Result *result, void *arg)
 {
     struct federation_op *op = arg;
@@ -139,8 +124,8 @@ static void receipt_answered(int rc, const Store__Result *result, void *arg)
     }
     if (rc < 0 && op->state == RECEIPT_DONE)
         log_warn("federation: dropped a stanza that could not be committed", LOG_RC(rc));
-    if (rc == ERR_TOO_BIG)
-        receipt_too_large(c->worker, item);
+    if (rc == ERR_TOO_BIG) /* no retry can commit it */
+        remote_peer_bounce_item(c->worker, item, "resource-constraint");
     if (rc == 0 && result->index > inbox->last_index)
         inbox->last_index = result->index;
     if (rc == 0 && op->needs_record && peering_stanza_is_recorded(c->worker, item, result)) {

@@ -312,8 +312,13 @@ static void foreign_presence(const struct federation_input *in)
 
 static bool foreign_is_our_domain(struct span domain, void *arg)
 {
-    const struct federation_context *c = arg;
-    return im_peer_of(c->im, domain) != ROUTING_FEDERATION;
+    const struct federation_input *in = arg;
+    const struct im *im = in->context->im;
+
+    if (in->is_component) /* federation may be off */
+        return im_is_local(im, domain) || rooms_is(im, domain) ||
+               im_peer_of(im, domain) > ROUTING_FEDERATION;
+    return im_peer_of(im, domain) != ROUTING_FEDERATION;
 }
 
 /* Elements that a server may add or omit when it resends a message. */
@@ -350,14 +355,14 @@ void federation_input_take(struct federation_input *in)
     struct federation_context *c = in->context;
 
     in->origin.digest = federation_input_digest(&in->stanza);
-    (void)delay_strip(in->stanza.node, foreign_is_our_domain, c);
-    (void)stanza_id_strip(in->stanza.node, foreign_is_our_domain, c);
+    (void)delay_strip(in->stanza.node, foreign_is_our_domain, in);
+    (void)stanza_id_strip(in->stanza.node, foreign_is_our_domain, in);
     (void)carbons_strip(in->stanza.node);
     if (foreign_forward_pong(in))
         return;
     /* The recipient's home does not federate together with this cluster. */
     if (im_peer_of(c->im, in->stanza.to) ||
-        im_peer_of(c->im, in->stanza.from) != ROUTING_FEDERATION)
+        (!in->is_component && im_peer_of(c->im, in->stanza.from) != ROUTING_FEDERATION))
         federation_input_refuse(in, STANZA_ERROR_SERVICE_UNAVAILABLE);
     else if (rooms_is(c->im, in->stanza.to))
         federation_room_input_take(in);

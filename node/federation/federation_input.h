@@ -16,11 +16,12 @@ struct federation_input {
     struct federation_context *context;
     struct federation_inbox *inbox;
     struct peering_context_relayed
-        *relayed; /* from a peer: gets the item instead of the inbox */
+        *relayed; /* from a peer or component: gets the item instead of the inbox */
     struct arena *arena;
     struct stanza stanza;
     struct address from, to;
     struct federation_inbox_origin origin; /* the caller sets only its stream */
+    bool is_component;
 };
 
 void federation_input_take(struct federation_input *in);

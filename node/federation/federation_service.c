@@ -7,6 +7,7 @@
 #include "base/sys/metric.h"
 #include "base/util/cleanup.h"
 #include "base/util/mem.h"
+#include "node/federation/component_queue.h"
 #include "node/federation/federation_outbox.h"
 #include "node/federation/federation_server.h"
 #include "node/im/core/im_worker.h"
@@ -15,7 +16,7 @@
 #include "replication/read/read_peer.h"
 #include "replication/replica.h"
 
-enum { FEDERATION_TICK_MS = 200, FEDERATION_SLOW_TICKS = 5 };
+enum { FEDERATION_TICK_MS = 200, FEDERATION_SLOW_TICKS = 5, FEDERATION_COMPONENTS_MS = 2000 };
 
 struct federation_service {
     struct federation_context context;
@@ -24,7 +25,8 @@ struct federation_service {
     struct federation_server server;
     struct federation_outbox outbox;
     struct metric *queued, *closed_ports;
-    struct wheel_timer tick;
+    struct wheel_timer tick, component_tick;
+    struct hashmap away_components;
     unsigned ticks;
     bool is_used; /* federation is on, or has been */
 };
@@ -68,6 +70,16 @@ static void federation_ticked(struct wheel_timer *timer, void *arg)
         federation_outbox_stop(&s->outbox);
 }
 
+static void federation_watch_components(struct wheel_timer *timer, void *arg)
+{
+    struct federation_service *s = arg;
+    struct replica_status status;
+
+    replica_status(im_replica(s->context.im), &status);
+    if (component_queue_watch(s->context.worker, &s->away_components, status.is_leader))
+        loop_timer_after(s->context.loop, timer, FEDERATION_COMPONENTS_MS);
+}
+
 void federation_service_refresh(struct federation_service *s,
                                 const struct cluster_settings *settings)
 {
@@ -81,6 +93,7 @@ void federation_service_refresh(struct federation_service *s,
     federation_follow_settings(s);
     federation_outbox_reconsider(&s->outbox);
     federation_ticked(&s->tick, s);
+    federation_watch_components(&s->component_tick, s);
 }
 
 struct federation_service *federation_service_open(struct im *im, unsigned worker_index,
@@ -118,6 +131,7 @@ struct federation_service *federation_service_open(struct im *im, unsigned worke
     s->inbox.arg = &s->server;
     s->server.inbox = &s->inbox;
     s->tick = (struct wheel_timer){.expired = federation_ticked, .arg = s};
+    s->component_tick = (struct wheel_timer){.expired = federation_watch_components, .arg = s};
     federation_service_refresh(s, settings);
     return s;
 }
@@ -131,6 +145,8 @@ void federation_service_close(struct federation_service *s, void (*closed)(void 
     c->closed = closed;
     c->closed_arg = arg;
     wheel_cancel(loop_wheel(c->loop), &s->tick);
+    wheel_cancel(loop_wheel(c->loop), &s->component_tick);
+    (void)component_queue_watch(c->worker, &s->away_components, false);
     federation_server_stop(&s->server);
     federation_inbox_stop(&s->inbox);
     federation_outbox_stop(&s->outbox);

@@ -5,6 +5,8 @@
 #include "replication/apply/apply_grace.h"
 #include "replication/apply/chat/apply_message.h"
 #include "replication/apply/compliance/apply_holds.h"
+#include "replication/apply/peer/apply_component.h"
+#include "replication/apply/peer/apply_federation.h"
 #include "replication/read/read_compliance.h"
 
 enum { SETTING_NAME_MAX = 128, SETTING_VALUE_MAX = 64 * 1024 }; /* bytes */
@@ -18,6 +20,13 @@ void apply_setting_set(struct apply *a, const Store__SettingSet *c)
         return;
     }
 
+    const bool removes_component =
+        !c->value[0] && span_has_prefix(span_text(c->name), SPAN(ROUTING_SETTING));
+    const struct span domain =
+        removes_component ? span_text(c->name + strlen(ROUTING_SETTING)) : SPAN_NONE;
+    if (removes_component) /* while the setting still identifies its occupants */
+        apply_federation_drop_component(a, apply_component_queue(domain));
+
     const struct read_grace grace = apply_grace(a);
     Store__SettingRow row = STORE__SETTING_ROW__INIT;
     row.value = c->value;
@@ -26,9 +35,8 @@ void apply_setting_set(struct apply *a, const Store__SettingSet *c)
         apply_put(a, KEYSPACE_SETTINGS, &row.base);
     else
         apply_delete(a, KEYSPACE_SETTINGS);
-    if (!c->value[0] && span_has_prefix(span_text(c->name), SPAN(ROUTING_SETTING)))
-        apply_message_taken(a, span_from(span_text(c->name), sizeof(ROUTING_SETTING) - 1),
-                            UINT64_MAX - 1); /* drop the removed component's queue */
+    if (removes_component)
+        apply_message_taken(a, domain, UINT64_MAX - 1); /* drop the removed component's queue */
     if (strcmp(c->name, READ_COMPLIANCE_SETTING) == 0)
         apply_holds_setting_changed(a);
     apply_grace_setting_changed(a, c->name, grace);

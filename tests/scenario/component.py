@@ -2,73 +2,16 @@
 # SPDX-License-Identifier: Apache-2.0
 """External components (XEP-0114) in a cluster of three: users at any node reach one that is
 connected to any, and it reaches them; who is none, or lies, is turned away."""
-import hashlib
 import pathlib
-import socket
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 from cases import case, expect, wait_for
-from clusterwork import close, cluster
+from clusterwork import close
+from component_wire import BARE, GATEWAY, NS, SECRET, Component, component, configured
 from server import DOMAIN
 from wire import CLIENT, show, signed_in
-
-GATEWAY, SECRET = "gateway.test", "a secret & more"
-NS = "jabber:component:accept"
-BARE = f"alice@{DOMAIN}"
-
-
-class Component:
-    """Just enough of a component, byte by byte."""
-
-    def __init__(self, node, domain=GATEWAY, secret=SECRET, namespace=NS, opening=None):
-        self.socket = socket.create_connection((node.address, 5275), 20)
-        self.data = ""
-        if opening:  # what a component would not say
-            self.send(opening)
-            return
-        self.send(f"<stream:stream xmlns='{namespace}' to='{domain}' "
-                  "xmlns:stream='http://etherx.jabber.org/streams'>")
-        head, _, self.data = self.until("<stream:stream").partition("<stream:stream")[2].partition(">")
-        if "id='" in head:
-            ident = head.split("id='")[1].split("'")[0]
-            self.send(f"<handshake>{hashlib.sha1((ident + secret).encode()).hexdigest()}</handshake>")
-
-    def send(self, text):
-        self.socket.sendall(text.encode())
-
-    def until(self, *words):
-        """Reads until all words have come, and forgets what was read."""
-        while not all(word in self.data for word in words):
-            data = self.socket.recv(65536)
-            expect(data, "ended, wanted", words, "after", self.data)
-            self.data += data.decode()
-        data, self.data = self.data, ""
-        return data
-
-    def connected(self):
-        self.data = self.until("<handshake/>").partition("<handshake/>")[2]
-        return self
-
-    def ask(self, sender, payload):
-        self.send(f"<iq from='{sender}' to='{BARE}' id='q' type='get'>{payload}</iq>")
-        return self.until("id='q'", f"to='{sender}'")
-
-
-def configured():
-    nodes = cluster().nodes
-    nodes[0].ctl("setting", "set", f"component.{GATEWAY}", "--password-stdin", stdin=SECRET + "\n")
-    return nodes
-
-
-def component(node):
-    def try_it():
-        try:
-            return Component(node).connected()
-        except AssertionError:  # the node has not heard of the setting yet
-            return None
-    return wait_for("a component", try_it)
 
 
 @case

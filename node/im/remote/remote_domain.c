@@ -419,6 +419,11 @@ void remote_domain_send(struct remote_domain *g, struct packet *p)
         remote_input_live(&g->place->ops, actor_msg_of_packet(p));
 }
 
+struct remote_input_queue *remote_domain_input(struct remote_domain *g)
+{
+    return g->worker->is_open && !g->worker->is_closing ? &g->place->ops : NULL;
+}
+
 void remote_domain_send_presence(struct remote_domain *g, struct presence *p)
 {
     struct im_worker *w = g->worker;

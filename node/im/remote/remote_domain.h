@@ -67,6 +67,9 @@ void remote_domain_show(struct im_worker *w, uint64_t peer, const Peering__Prese
 void remote_domain_send(struct remote_domain *g, struct packet *p);
 void remote_domain_send_presence(struct remote_domain *g, struct presence *p);
 
+/* The queue that orders the connection's stanzas; NULL while the worker is closing. */
+struct remote_input_queue *remote_domain_input(struct remote_domain *g);
+
 /* Sends the server's own reply to a remote entity; p is borrowed. */
 void remote_domain_answer(struct im_worker *w, struct packet *p);
 

@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "base/event/loop.h"
 #include "base/util/cleanup.h"
 #include "base/util/container_of.h"
 #include "base/util/err.h"
@@ -12,10 +13,14 @@
 #include "node/im/core/packet.h"
 #include "node/im/core/presence.h"
 #include "node/im/message/delivery.h"
+#include "node/im/remote/remote_peer.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/raft/command.h"
 #include "replication/raft/proposal.h"
 #include "replication/read/read_cursor.h"
 #include "replication/replica.h"
+
+enum { REMOTE_INPUT_RETRY_MS = 200 };
 
 struct remote_input {
     struct proposal proposal; /* unused for a transient stanza */
@@ -25,6 +30,9 @@ struct remote_input {
     struct packet *packet;     /* a message for the log, or NULL */
     struct presence *presence; /* a subscription stanza, or NULL */
     struct actor_msg *msg;     /* a transient stanza, or NULL */
+    Store__PeerChange *change; /* a FEDERATION_RECEIVE, or NULL */
+    remote_input_refused_fn refused;
+    struct arena arena; /* holds the change and its target */
     struct order_barrier_wait barrier;
     bool is_proposed, is_done; /* durable stanzas: proposed, answered */
 };
@@ -59,6 +67,7 @@ static void remote_input_free(struct remote_input *op)
     packet_unref(op->packet);
     presence_unref(op->presence);
     proposal_release(&op->proposal);
+    arena_done(&op->arena);
     free(op);
 }
 
@@ -77,6 +86,13 @@ static const char *remote_input_refusal(const struct proposal *p)
 static void remote_input_refuse(struct im_worker *w, const struct remote_input *op,
                                 const char *reason)
 {
+    if (op->change) {
+        if (op->proposal.rc == 0)
+            op->refused(w, op->change->item, op->proposal.result);
+        else
+            remote_peer_bounce_item(w, op->change->item, reason);
+        return;
+    }
     if (op->packet) {
         delivery_bounce(w, op->packet, reason);
         return;
@@ -122,9 +138,31 @@ static bool remote_input_is_held(struct remote_input *op)
            order_barrier_holds(&op->barrier, &q->barrier_log, q->worker, SPAN_NONE, op->target);
 }
 
+static void remote_input_retry(struct wheel_timer *timer, void *arg);
+
+/* Whether a proposal that has not entered the log will be repeated. */
+static bool remote_input_defer(const struct remote_input *op, int rc)
+{
+    struct remote_input_queue *q = op->queue;
+
+    if (!op->change || (rc != ERR_NOT_LEADER && rc != ERR_FULL) || q->worker->is_closing)
+        return false;
+    if (!wheel_is_set(&q->retry)) {
+        q->retry = (struct wheel_timer){.expired = remote_input_retry, .arg = q};
+        loop_timer_after(q->worker->loop, &q->retry, REMOTE_INPUT_RETRY_MS);
+        q->worker->pending++;
+    }
+    return true;
+}
+
+/* Returns false if it has failed for good. */
 static bool remote_input_propose(struct remote_input *op)
 {
     struct im_worker *w = op->queue->worker;
+    if (wheel_is_set(&op->queue->retry))
+        return true;
+    if (op->change)
+        proposal_fill(&op->proposal, STORE_COMMAND(PEER_CHANGE, peer_change, op->change));
     op->proposal.home = w->loop;
     op->proposal.answered = remote_input_answered;
     const int rc = replica_propose(im_replica(w->im), &op->proposal);
@@ -132,7 +170,7 @@ static bool remote_input_propose(struct remote_input *op)
         op->proposal.rc = rc;
     op->is_proposed = rc == 0;
     w->pending += op->is_proposed;
-    return op->is_proposed;
+    return op->is_proposed || remote_input_defer(op, rc);
 }
 
 /* Advances the stanzas for one JID. A transient stanza is sent when no earlier stanza is
@@ -168,6 +206,21 @@ static void remote_input_advance(struct remote_input_queue *q, struct span addre
     q->counted(q->arg); /* NOLINT(clang-analyzer-unix.Malloc): CLEANUP() frees text */
 }
 
+static void remote_input_retry(struct wheel_timer *timer, void *arg)
+{
+    CLEANUP(hashmap_done) struct hashmap targets = {0};
+    struct remote_input_queue *q = arg;
+    struct span target;
+    (void)timer;
+
+    for (const struct remote_input *op = q->first; op; op = op->next)
+        (void)hashmap_set(&targets, op->target, q);
+    for (size_t at = 0; hashmap_next(&targets, &at, &target, NULL);)
+        remote_input_advance(q, target);
+    q->worker->pending--;
+    im_worker_settled(q->worker);
+}
+
 static void remote_input_passed(struct order_barrier_wait *wait)
 {
     const struct remote_input *op = CONTAINER_OF(wait, struct remote_input, barrier);
@@ -180,7 +233,7 @@ static void remote_input_answered(struct proposal *proposal, void *owner)
     struct remote_input_queue *q = op->queue;
     struct im_worker *w = q->worker;
     (void)owner;
-    op->is_done = true;
+    op->is_done = op->is_proposed = !remote_input_defer(op, proposal->rc);
     if (remote_input_is_transient(op) && proposal->rc == 0 &&
         proposal->result->outcome == STORE__RESULT__OUTCOME__DONE)
         op->msg = actor_msg_of_packet(op->packet);
@@ -207,6 +260,21 @@ void remote_input_subscription(struct remote_input_queue *q, const struct presen
     op->presence = presence_new(p);
     proposal_fill(&op->proposal, command);
     op->target = im_bare(op->presence->to);
+    remote_input_advance(q, op->target);
+}
+
+void remote_input_federated(struct remote_input_queue *q, struct span target,
+                            const Store__PeerChange *change, remote_input_refused_fn refused)
+{
+    CLEANUP(strbuf_done) struct strbuf packed = {0};
+    struct remote_input *op = remote_input_new(q);
+    ProtobufCAllocator allocator = {arena_on_allocate, arena_on_free, &op->arena};
+
+    rpc_message_pack(&change->base, &packed);
+    op->change =
+        store__peer_change__unpack(&allocator, packed.size, (const uint8_t *)packed.data);
+    op->refused = refused;
+    op->target = arena_copy(&op->arena, target);
     remote_input_advance(q, op->target);
 }
 

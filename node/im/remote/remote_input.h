@@ -10,8 +10,10 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "base/event/wheel.h"
 #include "base/util/span.h"
 #include "node/im/stream/order_barrier.h"
+#include "presenced/store/v1/store.pb-c.h"
 
 struct remote_input;
 struct im_worker;
@@ -27,6 +29,7 @@ struct remote_input_queue {
     size_t count;
     uint64_t last_index;                  /* log index of the newest applied entry */
     struct order_barrier_log barrier_log; /* recent transient stanzas */
+    struct wheel_timer retry;             /* while it is set, nothing is proposed */
     /* A transient stanza may proceed. Takes ownership of n, whose after_index is set. */
     void (*pass)(void *arg, struct actor_msg *n);
     void (*counted)(void *arg); /* count has changed */
@@ -40,3 +43,10 @@ void remote_input_message(struct remote_input_queue *q, struct packet *p);
 void remote_input_subscription(struct remote_input_queue *q, const struct presence *p);
 /* Queues a transient stanza. Takes ownership of n. */
 void remote_input_live(struct remote_input_queue *q, struct actor_msg *n);
+
+typedef void (*remote_input_refused_fn)(struct im_worker *w, const Peering__Item *item,
+                                        const Store__Result *result);
+/* Queues a copy of a FEDERATION_RECEIVE for a user or room. Without a leader it waits, because
+ * its sender considers it delivered. */
+void remote_input_federated(struct remote_input_queue *q, struct span target,
+                            const Store__PeerChange *change, remote_input_refused_fn refused);

@@ -10,6 +10,7 @@
 #include "node/im/core/session_state.h"
 #include "node/im/core/user.h"
 #include "node/im/hub/hub_contact.h"
+#include "node/im/message/delivery.h"
 #include "node/im/presence/availability.h"
 #include "node/im/presence/pep_notify.h"
 #include "node/im/presence/temporary_presence.h"
@@ -432,4 +433,17 @@ void remote_peer_done(struct im_worker *w)
         free(peer);
     }
     hashmap_done(&w->peers);
+}
+
+void remote_peer_bounce_item(struct im_worker *w, const Peering__Item *item, const char *reason)
+{
+    const Peering__Stanza *stanza = item->body_case == PEERING__ITEM__BODY_STANZA ? item->stanza
+                                    : item->body_case == PEERING__ITEM__BODY_ROOM_REQUEST
+                                        ? item->room_request->stanza
+                                        : NULL;
+    if (!stanza)
+        return;
+    struct packet *p = remote_peer_packet_of(stanza, 0);
+    delivery_bounce(w, p, reason);
+    packet_unref(p);
 }

@@ -23,6 +23,10 @@ enum { REMOTE_PEER_SHOWN_MAX = 2000000 }; /* per worker and peer; the excess is 
 /* index: the log index of the stored message, or 0 for a transient packet. */
 struct packet *remote_peer_packet_of(const Peering__Stanza *stanza, uint64_t index);
 
+/* Returns the message in an item, if it has one, to its sender. */
+void remote_peer_bounce_item(struct im_worker *w, const Peering__Item *item,
+                             const char *reason);
+
 /* Passes a packed Frame to all workers of the cluster. Its items are valid, and their senders
  * are the peer's. after_index: the log entry that must take effect first. */
 void remote_peer_spread(struct im_worker *w, uint64_t peer, struct span frame,

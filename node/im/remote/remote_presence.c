@@ -16,13 +16,16 @@
 
 bool remote_presence_queues_rooms(const struct im *im, struct span address)
 {
+    if (im_realm(im, address) == ROUTING_COMPONENT)
+        return read_node_has_level(im_view(im), LEVEL_COMPONENT_ROOMS);
     return im_peer_of(im, address) == ROUTING_FEDERATION &&
            read_node_has_level(im_view(im), LEVEL_FEDERATED_ROOMS);
 }
 
 bool remote_presence_is_queued(const struct im_worker *w, struct span to)
 {
-    return im_resource(to).size && remote_presence_queues_rooms(w->im, to);
+    return im_resource(to).size && im_peer_of(w->im, to) &&
+           remote_presence_queues_rooms(w->im, to);
 }
 
 struct packet *remote_presence_packet(const struct presence *p)
@@ -58,6 +61,16 @@ void remote_presence_seen(struct user *u, const struct presence *p)
     else if (p->kind == PRESENCE_AVAILABLE &&
              hashmap_count(&u->seen_remote) < REMOTE_PRESENCE_SEEN_MAX)
         hashmap_set(&u->seen_remote, p->from, u);
+}
+
+void remote_presence_seen_occupant(struct user *u, const struct packet *p)
+{
+    if (!im_peer_of(u->worker->im, p->from) &&
+        (p->kind == PACKET_AVAILABLE || p->kind == PACKET_UNAVAILABLE))
+        remote_presence_seen(u, &(struct presence){.kind = p->kind == PACKET_AVAILABLE
+                                                               ? PRESENCE_AVAILABLE
+                                                               : PRESENCE_UNAVAILABLE,
+                                                   .from = p->from});
 }
 
 /* The domain is unreachable: sends the user unavailable presence for each of its resources that

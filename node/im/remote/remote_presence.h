@@ -23,8 +23,8 @@ struct user;
 /* per user; no unavailable presence is generated for the excess */
 enum { REMOTE_PRESENCE_SEEN_MAX = 5000 };
 
-/* Whether the address is federated, and all nodes can put the traffic of its server's rooms
- * into the log. Any thread. */
+/* Whether the address is federated or a component's, and all nodes can put the traffic of its
+ * server's rooms into the log. Any thread. */
 bool remote_presence_queues_rooms(const struct im *im, struct span address);
 
 /* Whether directed presence may be for an occupant of a federated room, and so goes through the
@@ -42,6 +42,8 @@ void remote_presence_notify(struct im *im, struct span domain, uint64_t node, bo
 
 /* Records a remote contact's presence that is sent to the user's clients. */
 void remote_presence_seen(struct user *u, const struct presence *p);
+/* The same for the stored presence of an occupant of a component's room. */
+void remote_presence_seen_occupant(struct user *u, const struct packet *p);
 
 /* Resends the user's pending subscribe request to the contact. */
 void remote_presence_ask_again(struct im_worker *w, struct span user, struct span contact);

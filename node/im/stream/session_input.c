@@ -28,7 +28,7 @@
 #include "replication/replica.h"
 
 /* The reason to refuse the packet, or NULL. Makes a packet for a component transient if it is
- * not to be archived, and queues a message for a federated room. */
+ * not to be archived, and queues a message for a room of another server or a component. */
 static const char *session_input_refusal(const struct session *s, struct packet *p)
 {
     const enum routing realm =
@@ -38,7 +38,7 @@ static const char *session_input_refusal(const struct session *s, struct packet 
     /* Messages to a component are archived only if it is reachable. */
     if (realm == ROUTING_COMPONENT && (p->class != PACKET_KEEP || is_away))
         p->class = PACKET_PASS;
-    if (realm == ROUTING_PEER && p->kind == PACKET_GROUPCHAT &&
+    if (realm != ROUTING_OURS && !is_away && p->kind == PACKET_GROUPCHAT &&
         remote_presence_queues_rooms(s->worker->im, p->to))
         p->class = PACKET_QUEUE;
     if (packet_is_message(p) && !s->worker->settings.has_messages)

@@ -11,6 +11,7 @@
 #include "node/im/message/receipt_relay.h"
 #include "node/im/presence/occupation.h"
 #include "node/im/presence/pep_notify.h"
+#include "node/im/remote/remote_presence.h"
 #include "node/im/session/session_teardown.h"
 #include "replication/read/read.h"
 #include "replication/state/statedb_damage.h"
@@ -41,6 +42,8 @@ void session_output_packet(struct session *s, struct packet *p, enum packet_wrap
 {
     if (p->kind >= PACKET_AVAILABLE)
         occupation_note_answer(s->user, p->from, p->to, p->kind == PACKET_AVAILABLE);
+    if (packet_is_presence(p))
+        remote_presence_seen_occupant(s->user, p);
     if (is_row && early_delivery_stored(s, p))
         return;
     struct outbound_queue_item *item = outbound_queue_item_new();

@@ -23,8 +23,9 @@ struct xmpp_session;
 
 struct xmpp_iq {
     struct im_worker *worker;
-    struct xmpp_session *xmpp; /* NULL for a remote requester */
-    struct span requester;     /* the requester's bare JID */
+    struct xmpp_session *xmpp;           /* NULL for a remote requester */
+    const struct upload_config *uploads; /* only for a component */
+    struct span requester;               /* the requester's bare JID */
     struct arena *arena;
     const struct stanza *stanza; /* a get or set */
     uint64_t n;                  /* its inbound stanza number */

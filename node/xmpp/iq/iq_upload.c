@@ -12,8 +12,10 @@
 #include "base/util/cursor.h"
 #include "base/util/err.h"
 #include "base/util/hex.h"
+#include "base/util/mem.h"
 #include "cluster/services/config/cluster_settings.h"
 #include "cluster/transfer/file_store.h"
+#include "node/im/core/im_commit.h"
 #include "node/xmpp/core/upload_config.h"
 #include "node/xmpp/core/xmpp_iq.h"
 #include "node/xmpp/core/xmpp_session_state.h"
@@ -23,15 +25,22 @@
 #include "proto/xmpp/ext/entity_query.h"
 #include "proto/xmpp/ext/upload_stanza.h"
 #include "replication/apply/refusal.h"
+#include "replication/raft/command.h"
+#include "replication/raft/level.h"
 #include "replication/read/read.h"
 
 #define UPLOAD_DAY_US (UINT64_C(86400) * 1000000)
 
-bool iq_upload_is_for(const struct xmpp_session *f, struct span domain)
+bool iq_upload_is_for(const struct upload_config *place, struct span domain)
 {
     const struct span host = SPAN(UPLOAD_CONFIG_HOST);
-    return f->uploads && span_has_prefix(domain, host) &&
-           span_is(span_from(domain, host.size), f->uploads->domain);
+    return place && span_has_prefix(domain, host) &&
+           span_is(span_from(domain, host.size), place->domain);
+}
+
+static const struct upload_config *upload_place(const struct xmpp_iq *iq)
+{
+    return iq->xmpp ? iq->xmpp->uploads : iq->uploads;
 }
 
 /* The maximum file size in bytes; 0: uploads are disabled. */
@@ -49,13 +58,12 @@ void iq_upload_list(const struct xmpp_iq *iq, struct xml_node *items)
 {
     struct cluster_settings settings;
     char address[sizeof(UPLOAD_CONFIG_HOST) + 1024];
-    if (!iq->xmpp || !iq->xmpp->uploads)
+    if (!upload_place(iq))
         return;
     upload_settings(iq, &settings);
     if (upload_max(&settings) == 0)
         return;
-    (void)snprintf(address, sizeof(address), UPLOAD_CONFIG_HOST "%s",
-                   iq->xmpp->uploads->domain);
+    (void)snprintf(address, sizeof(address), UPLOAD_CONFIG_HOST "%s", upload_place(iq)->domain);
     disco_add_item(iq->arena, items, arena_copy(iq->arena, span_text(address)),
                    SPAN("File upload"));
 }
@@ -87,6 +95,11 @@ static int upload_key(const struct xmpp_iq *iq, uint8_t ret_key[UPLOAD_SLOT_KEY_
     return 0;
 }
 
+static struct xml_node *upload_retry_tomorrow(struct arena *arena, const Store__Result *result)
+{
+    return upload_stanza_retry(arena, (result->stamp_us / UPLOAD_DAY_US + 1) * UPLOAD_DAY_US);
+}
+
 /* Ticket format: the 4-byte size of the PUT URL; that URL, whose prefix is the GET URL; the
  * ticket of xmpp_iq.h. */
 static void upload_granted(struct session *s, struct span ticket, int rc,
@@ -101,11 +114,51 @@ static void upload_granted(struct session *s, struct span ticket, int rc,
     const struct span get = span_first(put, span_index(put, '?'));
     const struct span rest = span_of(c.pos, cursor_left(&c));
     if (rc == 0 && refusal_of(result) == REFUSAL_OVER_QUOTA)
-        xmpp_iq_refuse_with(s, rest,
-                            upload_stanza_retry(&arena, (result->stamp_us / UPLOAD_DAY_US + 1) *
-                                                            UPLOAD_DAY_US));
+        xmpp_iq_refuse_with(s, rest, upload_retry_tomorrow(&arena, result));
     else
         xmpp_iq_answer(s, rest, rc, result, upload_stanza_slot(&arena, put, get));
+}
+
+struct upload_remote {
+    struct im_worker *worker;
+    struct strbuf put, ticket;
+};
+
+static void upload_granted_remote(int rc, const Store__Result *result, void *arg)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    struct upload_remote *r = arg;
+    const struct span put = strbuf_span(&r->put), ticket = strbuf_span(&r->ticket);
+    const struct span get = span_first(put, span_index(put, '?'));
+
+    if (rc == 0 && refusal_of(result) == REFUSAL_OVER_QUOTA)
+        xmpp_iq_settle_remote(r->worker, ticket, upload_retry_tomorrow(&arena, result));
+    else
+        xmpp_iq_answer_remote(r->worker, ticket,
+                              xmpp_iq_is_done(rc, result) ? upload_stanza_slot(&arena, put, get)
+                                                          : NULL);
+    strbuf_done(&r->put);
+    strbuf_done(&r->ticket);
+    free(r);
+}
+
+/* All addresses of a component share one quota. */
+static void upload_grant_remote(const struct xmpp_iq *iq, const struct session_upload *upload,
+                                struct span put)
+{
+    Store__UploadGrant grant = STORE__UPLOAD_GRANT__INIT;
+
+    if (!xmpp_iq_require_level(iq, LEVEL_COMPONENT_ROOMS))
+        return;
+    struct upload_remote *r = mem_zeroed(1, sizeof(*r));
+    r->worker = iq->worker;
+    strbuf_add(&r->put, put);
+    xmpp_iq_ticket(iq, &r->ticket);
+    grant.user = arena_text(iq->arena, routing_domain(iq->requester));
+    grant.size = upload->size;
+    grant.day_max = upload->day_max;
+    im_commit(iq->worker, STORE_COMMAND(UPLOAD_GRANT, upload_grant, &grant),
+              upload_granted_remote, r);
 }
 
 static void upload_grant(const struct xmpp_iq *iq, const struct upload_stanza *request,
@@ -114,7 +167,7 @@ static void upload_grant(const struct xmpp_iq *iq, const struct upload_stanza *r
     uint8_t random[UPLOAD_SLOT_ID_SIZE / 2], key[UPLOAD_SLOT_KEY_SIZE];
     char id[UPLOAD_SLOT_ID_SIZE];
     CLEANUP(strbuf_done) struct strbuf put = {0}, ticket = {0};
-    if (!file_store_has_space(iq->xmpp->uploads->data_dir, request->size) ||
+    if (!file_store_has_space(upload_place(iq)->data_dir, request->size) ||
         upload_key(iq, key) < 0) {
         xmpp_iq_fail(iq, STANZA_ERROR_RESOURCE_CONSTRAINT);
         return;
@@ -125,7 +178,7 @@ static void upload_grant(const struct xmpp_iq *iq, const struct upload_stanza *r
                                          monoclock_wall_us() / 1000000 + IQ_UPLOAD_SLOT_S,
                                      .size = request->size,
                                      .type = request->type};
-    iq_upload_base(iq->xmpp->uploads, settings, &put);
+    iq_upload_base(upload_place(iq), settings, &put);
     upload_slot_path(slot.id, request->name, &put);
     strbuf_add_byte(&put, '?');
     upload_slot_query(&slot, key, &put);
@@ -139,11 +192,14 @@ static void upload_grant(const struct xmpp_iq *iq, const struct upload_stanza *r
                                           .size = request->size,
                                           .day_max = settings->upload_day_max,
                                           .keep_days = (uint32_t)settings->upload_keep_days};
-    log_info("upload: slot requested", LOG_STR("user", iq->xmpp->user),
+    log_info("upload: slot requested", LOG_SPAN("user", iq->requester),
              LOG_SPAN("file", span_first(slot.id, UPLOAD_CONFIG_LOGGED_ID)),
              LOG_U64("size", request->size));
-    session_grant_upload(iq->xmpp->session, iq->n, &upload, strbuf_span(&ticket),
-                         upload_granted);
+    if (!iq->xmpp)
+        upload_grant_remote(iq, &upload, strbuf_span(&put));
+    else
+        session_grant_upload(iq->xmpp->session, iq->n, &upload, strbuf_span(&ticket),
+                             upload_granted);
 }
 
 static void upload_ask(const struct xmpp_iq *iq, const struct xml_node *payload)

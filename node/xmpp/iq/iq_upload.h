@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* HTTP upload service (XEP-0363) at upload.DOMAIN: discovery and slot requests.
  *
- * Called from xmpp_input.c. Threads: the user's worker. */
+ * It serves users and components. Threads: the requester's worker. */
 #pragma once
 
 #include <stdbool.h>
@@ -12,13 +12,12 @@ struct cluster_settings;
 struct strbuf;
 struct upload_config;
 struct xml_node;
-struct xmpp_session;
 struct xmpp_iq;
 
 enum { IQ_UPLOAD_SLOT_S = 300 }; /* time allowed to start the upload */
 
-/* Whether the domain is the upload service. */
-bool iq_upload_is_for(const struct xmpp_session *f, struct span domain);
+/* Whether the domain is the upload service. place may be NULL. */
+bool iq_upload_is_for(const struct upload_config *place, struct span domain);
 void iq_upload_handle(struct xmpp_iq *iq);
 
 /* Adds the service to the domain's disco#items. */

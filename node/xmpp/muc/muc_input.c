@@ -204,8 +204,8 @@ static void muc_pass_on(struct xmpp_iq *in, const struct muc_message *m)
     READ_OWNED Store__RoomRow *own = NULL;
 
     /* Each stanza becomes one log entry, so a client must send one stanza per invitee. */
-    if (m->person_count != 1 || (!im_is_local(in->xmpp->im, address_bare(&person->address)) &&
-                                 !im_peer_of(in->xmpp->im, address_bare(&person->address)))) {
+    if (m->person_count != 1 ||
+        im_realm(in->xmpp->im, address_bare(&person->address)) == ROUTING_ELSEWHERE) {
         xmpp_iq_fail(in, m->person_count == 1 ? STANZA_ERROR_REMOTE_SERVER_NOT_FOUND
                                               : STANZA_ERROR_NOT_ACCEPTABLE);
         return;

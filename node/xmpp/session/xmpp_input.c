@@ -211,7 +211,8 @@ static void input_iq(struct input_stanza *in)
 {
     const bool is_request = in->stanza.type == STANZA_GET || in->stanza.type == STANZA_SET;
     const bool is_local = im_is_local(in->xmpp->im, address_bare(&in->to));
-    const bool is_upload = is_request && !is_local && iq_upload_is_for(in->xmpp, in->to.domain);
+    const bool is_upload =
+        is_request && !is_local && iq_upload_is_for(in->xmpp->uploads, in->to.domain);
     const bool is_pubsub = is_request && pubsub_service_is(in->xmpp->im, address_full(&in->to));
 
     if (!is_upload && !is_pubsub && (!address_is_bare(&in->to) || !is_local)) {

@@ -13,6 +13,7 @@
 #include "replication/apply/chat/apply_room.h"
 #include "replication/apply/chat/apply_room_row.h"
 #include "replication/apply/chat/room_privilege.h"
+#include "replication/apply/peer/apply_component.h"
 #include "replication/apply/peer/apply_outbox.h"
 #include "replication/apply/peer/apply_room_mirror.h"
 #include "replication/raft/level.h"
@@ -244,7 +245,7 @@ static enum refusal groupchat_pass_on(struct apply *a, struct groupchat *g)
     const struct span to = apply_bare(span_text(g->command->to));
     Store__MessagePut put = *g->command;
 
-    if (!apply_is_local(a, to) && !apply_peer_of(a, to))
+    if (!apply_is_local(a, to) && !apply_peer_of(a, to) && !apply_component_is(a, to))
         return REFUSAL_REMOTE_SERVER_NOT_FOUND;
     if (apply_is_blocked(a, to, READ_PRIVACY_MESSAGE, span_text(put.from)))
         return REFUSAL_BLOCKED;

@@ -13,6 +13,7 @@
 #include "replication/apply/chat/apply_retraction.h"
 #include "replication/apply/chat/apply_session.h"
 #include "replication/apply/compliance/apply_compliance.h"
+#include "replication/apply/peer/apply_component.h"
 #include "replication/apply/peer/apply_homes.h"
 #include "replication/apply/peer/apply_outbox.h"
 #include "replication/apply/peer/apply_room_host.h"
@@ -263,7 +264,8 @@ enum refusal apply_message_refusal(struct apply *a, const Store__MessagePut *c)
         apply_is_blocked(a, from, READ_PRIVACY_OTHER, to))
         return REFUSAL_BLOCKED_BY_SENDER;
     const enum routing realm = apply_realm(a, to);
-    if (realm == ROUTING_COMPONENT && apply_is_local(a, from))
+    if (realm == ROUTING_COMPONENT &&
+        (apply_is_local(a, from) || (c->room[0] && apply_component_is(a, to))))
         return REFUSAL_NONE; /* the component checks whether the recipient exists */
     if (realm == ROUTING_PEER && (c->room[0] || apply_is_local(a, from)))
         return apply_outbox_has_space(a, apply_peer_of(a, to), c) ? REFUSAL_NONE

@@ -5,6 +5,7 @@
 #include "replication/apply/chat/apply_room.h"
 #include "replication/apply/chat/apply_session.h"
 #include "replication/apply/chat/room_privilege.h"
+#include "replication/apply/peer/apply_component.h"
 #include "replication/apply/peer/apply_homes.h"
 #include "replication/apply/peer/apply_room_host.h"
 #include "replication/apply/peer/apply_room_mirror.h"
@@ -56,7 +57,7 @@ static struct apply_room_row_list occupant_of_remote_user(struct apply *a, struc
 struct apply_room_row_list apply_occupant_of_user(struct apply *a, struct span room,
                                                   struct span user)
 {
-    if (apply_peer_of(a, user))
+    if (apply_peer_of(a, user) || apply_component_is(a, user))
         return occupant_of_remote_user(a, room, user);
     keyspace_text(&a->key, a->group, user);
     const struct apply_list ids = apply_list_prefix(a, KEYSPACE_SESSIONS_OF, SIZE_MAX);

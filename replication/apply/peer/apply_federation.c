@@ -82,9 +82,36 @@ static void federation_finish_items(struct apply *a, const Store__PeerChange *c)
     }
 }
 
+void apply_federation_drop_component(struct apply *a, uint64_t id)
+{
+    Store__PeerQueueRow *queue = apply_outbox_queue(a, id);
+
+    if (!queue || queue->max == 0)
+        return;
+    apply_room_mirror_forget_peer(a, id);
+    Store__PeerChange trim = STORE__PEER_CHANGE__INIT;
+    trim.peer_id = id;
+    trim.position = UINT64_MAX;
+    do {
+        a->result->has_more = false;
+        apply_outbox_trim(a, &trim);
+    } while (a->result->has_more);
+    queue = apply_outbox_queue(a, id);
+    if (!queue)
+        return;
+    queue->max = 0;
+    apply_outbox_queue_put(a, id, queue);
+}
+
 void apply_federation_change(struct apply *a, const Store__PeerChange *c)
 {
-    if (c->step == STORE__PEER_CHANGE__STEP__FEDERATION_DONE) {
+    if (c->step == STORE__PEER_CHANGE__STEP__FEDERATION_DONE &&
+        c->peer_id > ROUTING_FEDERATION && apply_has_level(a, LEVEL_COMPONENT_ROOMS)) {
+        if (c->error[0])
+            apply_federation_drop_component(a, c->peer_id);
+        else
+            apply_outbox_trim(a, c);
+    } else if (c->step == STORE__PEER_CHANGE__STEP__FEDERATION_DONE) {
         federation_finish_items(a, c);
     } else if (c->step == STORE__PEER_CHANGE__STEP__FEDERATION_SET && c->federation) {
         federation_store_row(a, c->federation);

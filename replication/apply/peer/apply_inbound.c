@@ -5,6 +5,7 @@
 #include "replication/apply/compliance/apply_transient.h"
 #include "replication/apply/peer/apply_compare.h"
 #include "replication/apply/peer/apply_compare_state.h"
+#include "replication/apply/peer/apply_component.h"
 #include "replication/apply/peer/apply_erasure.h"
 #include "replication/apply/peer/apply_homes.h"
 #include "replication/apply/peer/apply_move.h"
@@ -23,7 +24,8 @@
 
 static bool inbound_is_home_to(struct apply *a, const char *address)
 {
-    if (apply_peer_of(a, span_text(address)) == a->peer)
+    if (apply_peer_of(a, span_text(address)) == a->peer ||
+        (a->peer == ROUTING_FEDERATION && apply_component_is(a, span_text(address))))
         return true;
     /* An unknown sender or a duplicate is not the peer's fault. */
     const struct span bare = apply_bare(span_text(address));

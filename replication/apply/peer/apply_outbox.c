@@ -4,6 +4,7 @@
 #include "base/util/cleanup.h"
 #include "replication/apply/chat/apply_message.h"
 #include "replication/apply/peer/apply_compare_state.h"
+#include "replication/apply/peer/apply_component.h"
 #include "replication/apply/refusal.h"
 #include "replication/apply/user/apply_address.h"
 #include "replication/raft/level.h"
@@ -215,12 +216,34 @@ static bool outbox_append(struct apply *a, uint64_t peer, Store__PeerOutboxRow r
     return true;
 }
 
+/* The queue that takes the item. Opens that of a component. */
+static uint64_t outbox_choose_queue(struct apply *a, uint64_t peer, const Peering__Item *item)
+{
+    Store__PeerQueueRow fresh = STORE__PEER_QUEUE_ROW__INIT;
+    char **to =
+        item->body_case == PEERING__ITEM__BODY_ROOM_UPDATE && item->room_update->n_recipients
+            ? &item->room_update->recipients[0]->address
+            : apply_outbox_addressee(item);
+    const uint64_t id = to ? apply_component_queue_for(a, peer, *to) : peer;
+
+    if (id == peer)
+        return peer;
+    Store__PeerQueueRow *queue = apply_outbox_queue(a, id);
+    queue = queue ? queue : &fresh;
+    if (queue->max == 0) {
+        queue->max = APPLY_COMPONENT_QUEUE_MAX;
+        apply_outbox_queue_put(a, id, queue);
+    }
+    return id;
+}
+
 bool apply_outbox_add(struct apply *a, uint64_t peer, const void *body)
 {
     Peering__Item item = outbox_item_of(body);
     if (item.body_case == PEERING__ITEM__BODY_MOVE)
         return apply_outbox_add_bulk(a, peer, body);
-    return outbox_append(a, peer, outbox_row_of(a, peer, &item, 0), true);
+    const uint64_t queue = outbox_choose_queue(a, peer, &item);
+    return outbox_append(a, queue, outbox_row_of(a, peer, &item, 0), true);
 }
 
 bool apply_outbox_add_bulk(struct apply *a, uint64_t peer, const void *body)

@@ -8,6 +8,7 @@
 #include "replication/apply/chat/apply_occupant.h"
 #include "replication/apply/chat/apply_session.h"
 #include "replication/apply/peer/apply_compare_state.h"
+#include "replication/apply/peer/apply_component.h"
 #include "replication/apply/peer/apply_federated_room.h"
 #include "replication/apply/peer/apply_homes.h"
 #include "replication/apply/peer/apply_inbound.h"
@@ -133,7 +134,7 @@ void apply_room_host_evict(struct apply *a, struct apply_room_row *room, uint64_
     event.is_fault = apply_has_level(a, LEVEL_PEER_ROOMS);
     for (size_t i = 0; i < occupants.count; i++) {
         Store__RoomOccupantRow *row = occupants.rows[i];
-        if (row->peer == peer)
+        if (apply_component_queue_for(a, row->peer, row->address) == peer)
             apply_occupant_change(a, room, row, row->affiliation, STORE__ROOM_ROLE__ROLE_NONE,
                                   &event);
     }
@@ -361,7 +362,8 @@ void apply_room_host_message(struct apply *a, struct span name, const Store__Mes
 {
     struct apply_room_row room;
 
-    if ((apply_peers(a)->n_ids == 0 && !apply_peers(a)->has_federation) ||
+    if ((apply_peers(a)->n_ids == 0 && !apply_peers(a)->has_federation &&
+         !apply_has_level(a, LEVEL_COMPONENT_ROOMS)) ||
         !apply_room_row_find(a, name, &room))
         return;
     Peering__RoomUpdate update = room_host_update(a, name, PEERING__ROOM_UPDATE__KIND__MESSAGE);

@@ -6,6 +6,7 @@
 #include "replication/apply/apply.h"
 #include "replication/apply/apply_time.h"
 #include "replication/apply/compliance/apply_compliance.h"
+#include "replication/apply/peer/apply_component.h"
 #include "replication/apply/user/apply_address.h"
 #include "replication/read/read_expiry.h"
 
@@ -81,7 +82,7 @@ void apply_upload_grant(struct apply *a, const Store__UploadGrant *c)
 
     if (!apply_is_requester(a, user))
         return;
-    if (!apply_has_user(a, user)) {
+    if (!apply_has_user(a, user) && !apply_component_is(a, user)) {
         apply_outcome(a, STORE__RESULT__OUTCOME__NOT_FOUND);
         return;
     }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "node/xmpp/component.h"
+#include "node/federation/component.h"
 
 #include <netinet/tcp.h>
 #include <openssl/crypto.h>
@@ -16,10 +16,10 @@
 #include "base/util/list.h"
 #include "base/util/mem.h"
 #include "cluster/services/login/login_event.h"
+#include "node/federation/component_session.h"
 #include "node/im/core/im.h"
 #include "node/im/remote/remote_domain.h"
 #include "node/xmpp/core/stream_channel.h"
-#include "node/xmpp/session/component_session.h"
 #include "proto/auth/address.h"
 #include "proto/auth/component_proof.h"
 #include "proto/xml/xml_reader.h"
@@ -244,7 +244,7 @@ static void component_prove(struct component *c, const struct xml_reader_event *
     struct stream_channel *channel = stream_channel_new(s->config.loop, &component_lower, c,
                                                         im_loop_of(s->config.im, domain));
     bytestream_write(c->stream, SPAN("<handshake/>"));
-    if (component_session_start(s->config.im, channel, domain) < 0) {
+    if (component_session_start(s->config.im, s->config.uploads, channel, domain) < 0) {
         stream_channel_free(channel);
         component_end(c, STREAM_ERROR_RESOURCE_CONSTRAINT, NULL);
         return;

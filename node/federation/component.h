@@ -24,6 +24,7 @@ enum {
 struct component_config { /* borrowed for the lifetime of the service */
     struct loop *loop;
     struct im *im;
+    const struct upload_config *uploads; /* may be NULL */
 };
 
 struct component_service *component_service_open(const struct component_config *config,

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "node/xmpp/session/component_session.h"
+#include "node/federation/component_session.h"
 
 #include <stdlib.h>
 
@@ -8,16 +8,24 @@
 #include "base/util/cleanup.h"
 #include "base/util/container_of.h"
 #include "base/util/mem.h"
+#include "node/federation/component_queue.h"
+#include "node/federation/federation_input.h"
+#include "node/federation/federation_render.h"
 #include "node/im/core/im.h"
 #include "node/im/core/packet.h"
 #include "node/im/core/presence.h"
 #include "node/im/remote/remote_domain.h"
+#include "node/im/remote/remote_input.h"
+#include "node/im/remote/remote_presence.h"
+#include "node/im/room/rooms.h"
+#include "node/peering/peering_stanza.h"
 #include "node/xmpp/core/server_info.h"
 #include "node/xmpp/core/stream_channel.h"
 #include "node/xmpp/core/xmpp_iq.h"
 #include "node/xmpp/core/xmpp_render.h"
 #include "node/xmpp/iq/iq_push.h"
 #include "node/xmpp/iq/iq_router.h"
+#include "node/xmpp/iq/iq_upload.h"
 #include "proto/auth/address.h"
 #include "proto/xml/xml_writer.h"
 #include "proto/xmpp/core/delay.h"
@@ -36,7 +44,9 @@ struct component_session {
     struct im *im;
     struct stream_channel *channel;
     char *domain;
-    struct remote_domain *remote; /* NULL: closed */
+    struct remote_domain *remote;  /* NULL: closed */
+    struct component_queue *queue; /* the same */
+    const struct upload_config *uploads;
 };
 
 /* A stanza from the component. */
@@ -51,7 +61,15 @@ struct component_stanza {
 
 static void component_write(const struct component_session *f, const struct strbuf *out)
 {
+    if (f->queue)
+        component_queue_flush(f->queue);
     stream_channel_write(f->channel, 0, strbuf_span(out));
+}
+
+static void component_detach(struct component_session *f)
+{
+    component_queue_close(STEAL(f->queue));
+    remote_domain_close(STEAL(f->remote));
 }
 
 static void component_fail(struct component_session *f, enum stream_error_condition condition)
@@ -59,7 +77,7 @@ static void component_fail(struct component_session *f, enum stream_error_condit
     CLEANUP(strbuf_done) struct strbuf out = {0};
     if (!f->remote)
         return;
-    remote_domain_close(STEAL(f->remote));
+    component_detach(f);
     stream_error_format(&out, condition, NULL, SPAN_NONE);
     stream_channel_shut(f->channel, strbuf_span(&out));
 }
@@ -71,9 +89,12 @@ static void component_packet(void *arg, const struct packet *p, const char *reas
     CLEANUP(arena_done) struct arena arena = {0};
     if (reason) {
         xmpp_render_bounce(arg, p, reason, &out);
+    } else if (p->room.size && !packet_is_message(p)) { /* an occupant's IQ */
+        (void)federation_render_packet(p, NULL, &out);
     } else {
         struct xml_node *n = xmpp_render_plain(&arena, p, p->from);
-        if (p->index && p->stamp_us + COMPONENT_LATE_US < monoclock_wall_us())
+        if (p->index && p->kind != PACKET_GROUPCHAT &&
+            p->stamp_us + COMPONENT_LATE_US < monoclock_wall_us())
             delay_add(&arena, n, im_domain(f->im), p->stamp_us);
         xml_writer_node(&out, n, SPAN(XMPP_NS_CLIENT));
     }
@@ -182,6 +203,57 @@ static void component_show(const struct component_stanza *in)
     presence_unref(p);
 }
 
+/* Treats a message that is stored, and all traffic of rooms, like another server's. Returns
+ * false for any other stanza, and while a node of an earlier release is a member. */
+static bool component_federate(const struct component_stanza *from)
+{
+    struct im *im = from->component->im;
+    struct im_worker *w = im_worker_of(im, from->from.domain);
+    struct federation_context context = {.im = im, .worker = w, .view = im_view(im)};
+    struct peering_context_relayed result = {.item = NULL};
+    struct federation_input in = {.context = &context,
+                                  .relayed = &result,
+                                  .arena = from->arena,
+                                  .stanza = from->stanza,
+                                  .from = from->from,
+                                  .to = from->to,
+                                  .is_component = true};
+    struct remote_input_queue *queue = remote_domain_input(from->component->remote);
+    Store__PeerChange change = STORE__PEER_CHANGE__INIT;
+    Store__PeerLimits limits = STORE__PEER_LIMITS__INIT;
+    uint8_t secret[APPLY_ROOM_SECRET_SIZE];
+
+    const bool is_stored = in.to.local.size && im_is_local(im, in.stanza.to) &&
+                           !presence_stanza_is_subscription(in.stanza.type) &&
+                           federation_input_is_durable(&in);
+    if (!queue || !(is_stored || rooms_is(im, in.stanza.to)) ||
+        !remote_presence_queues_rooms(im, in.stanza.from))
+        return false;
+    federation_input_take(&in);
+    if (result.item && !result.is_durable)
+        peering_stanza_take(w, result.item, queue->last_index);
+    if (!result.item || !result.is_durable)
+        return true;
+    peering_context_limits(w, result.item, secret, &limits);
+    limits.is_approved = limits.may_create = false; /* only for local users */
+    limits.is_addressed = result.is_addressed;
+    change.step = STORE__PEER_CHANGE__STEP__FEDERATION_RECEIVE;
+    change.item = result.item;
+    change.limits = &limits;
+    remote_input_federated(queue, address_bare(&in.to), &change, peering_stanza_refused);
+    return true;
+}
+
+static struct xmpp_iq component_request(const struct component_stanza *in)
+{
+    return (struct xmpp_iq){.worker = im_worker_of(in->component->im, in->from.domain),
+                            .uploads = in->component->uploads,
+                            .requester = address_bare(&in->from),
+                            .arena = in->arena,
+                            .stanza = &in->stanza,
+                            .to = in->to};
+}
+
 /* Handles an IQ addressed to the server. */
 static void component_ask(const struct component_stanza *in)
 {
@@ -195,6 +267,11 @@ static void component_ask(const struct component_stanza *in)
     }
     struct xml_node *result = stanza_result(in->arena, &in->stanza);
     const enum disco_request request = payload ? disco_parse(payload, &node) : DISCO_NONE;
+    if (request == DISCO_ITEMS && span_is_none(node)) {
+        struct xmpp_iq iq = component_request(in);
+        iq_router_handle(&iq);
+        return;
+    }
     if (request == DISCO_INFO)
         xml_node_add(result, server_info(im_view(in->component->im), in->arena, node));
     else if (request == DISCO_ITEMS)
@@ -207,17 +284,30 @@ static void component_ask(const struct component_stanza *in)
     component_write(in->component, &out);
 }
 
-/* Handles a request to a local account, like one from any other remote user. */
-static void component_ask_account(struct component_stanza *in)
+static void component_route(struct component_stanza *in)
 {
+    const struct component_session *f = in->component;
+    const bool is_request = in->stanza.type == STANZA_GET || in->stanza.type == STANZA_SET;
+    struct xmpp_iq iq = component_request(in);
+
     in->stanza.from = address_full(&in->from);
     in->stanza.to = address_full(&in->to);
-    struct xmpp_iq iq = {.worker = im_worker_of(in->component->im, in->from.domain),
-                         .requester = address_bare(&in->from),
-                         .arena = in->arena,
-                         .stanza = &in->stanza,
-                         .to = in->to};
-    iq_router_handle(&iq);
+    if (component_federate(in))
+        return;
+    const bool is_local = im_is_local(f->im, in->stanza.to);
+    const bool is_to_server = is_local && span_equal(in->stanza.to, in->to.domain);
+    if (in->stanza.kind == STANZA_PRESENCE)
+        component_show(in);
+    else if (is_to_server && in->stanza.kind == STANZA_IQ)
+        component_ask(in);
+    else if (is_to_server)
+        component_refuse(in, STANZA_ERROR_SERVICE_UNAVAILABLE);
+    else if (is_request && is_local && address_is_bare(&in->to))
+        iq_router_handle(&iq);
+    else if (is_request && !is_local && iq_upload_is_for(f->uploads, in->to.domain))
+        iq_upload_handle(&iq);
+    else
+        component_send(in);
 }
 
 /* Moves a stanza from the component namespace to jabber:client. */
@@ -251,19 +341,8 @@ static void component_stanza(void *arg, struct arena *arena, struct xml_node *no
         component_refuse(&in, condition);
     } else if (address_parse_in(in.stanza.to, arena, &in.to) < 0) {
         component_refuse(&in, STANZA_ERROR_JID_MALFORMED);
-    } else if (in.stanza.kind == STANZA_PRESENCE) {
-        component_show(&in);
-    } else if (span_equal(address_full(&in.to), in.to.domain) &&
-               im_is_local(f->im, in.to.domain)) {
-        if (in.stanza.kind == STANZA_IQ)
-            component_ask(&in);
-        else
-            component_refuse(&in, STANZA_ERROR_SERVICE_UNAVAILABLE);
-    } else if ((in.stanza.type == STANZA_GET || in.stanza.type == STANZA_SET) &&
-               address_is_bare(&in.to) && im_is_local(f->im, address_full(&in.to))) {
-        component_ask_account(&in);
     } else {
-        component_send(&in);
+        component_route(&in);
     }
 }
 
@@ -280,7 +359,7 @@ static void component_gone(void *arg, bool is_orderly)
     struct component_session *f = arg;
     (void)is_orderly;
     if (f->remote)
-        remote_domain_close(f->remote);
+        component_detach(f);
     stream_channel_release(f->channel);
     component_session_free(f);
 }
@@ -301,6 +380,8 @@ static void component_arrived(struct message *message, void *owner)
     stream_channel_join(f->channel, &component_channel, f);
     f->remote = remote_domain_open(im_worker_of(f->im, span_text(f->domain)),
                                    span_text(f->domain), &component_frontend, f);
+    f->queue =
+        component_queue_open(im_worker_of(f->im, span_text(f->domain)), f->domain, f->channel);
 }
 
 static void component_rejected(struct message *message)
@@ -308,11 +389,13 @@ static void component_rejected(struct message *message)
     component_session_free(CONTAINER_OF(message, struct component_session, message));
 }
 
-int component_session_start(struct im *im, struct stream_channel *channel, struct span domain)
+int component_session_start(struct im *im, const struct upload_config *uploads,
+                            struct stream_channel *channel, struct span domain)
 {
     struct component_session *f = mem_zeroed(1, sizeof(*f));
     f->message = (struct message){.deliver = component_arrived, .discard = component_rejected};
     f->im = im;
+    f->uploads = uploads;
     f->channel = channel;
     f->domain = mem_text(domain.ptr, domain.size);
     const int rc = loop_post(im_loop_of(im, domain), &f->message);

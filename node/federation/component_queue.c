@@ -1,0 +1,182 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/federation/component_queue.h"
+
+#include "base/event/loop.h"
+#include "base/event/wakeup.h"
+#include "base/util/cleanup.h"
+#include "base/util/mem.h"
+#include "node/federation/federation_render.h"
+#include "node/im/core/im_commit.h"
+#include "node/im/core/im_worker.h"
+#include "node/im/remote/remote_domain.h"
+#include "node/xmpp/core/stream_channel.h"
+#include "replication/apply/peer/apply_component.h"
+#include "replication/apply/refusal.h"
+#include "replication/raft/command.h"
+#include "replication/read/read_peer.h"
+#include "replication/replica.h"
+
+enum {
+    COMPONENT_QUEUE_TICK_MS = 250,
+    COMPONENT_QUEUE_BATCH_SIZE = 1
+                                 << 20, /* bytes; the rest follows at the next commit or tick */
+};
+
+struct component_queue {
+    struct im_worker *worker;
+    const char *domain;
+    struct stream_channel *channel;
+    struct wakeup *wakeup; /* NULL: only the tick reads the queue */
+    struct wheel_timer tick;
+    uint64_t id, position; /* of the queue, and of the last item written */
+    uint64_t read_at;      /* the log index at which nothing was left */
+    bool is_trimming;      /* a proposal is in flight */
+};
+
+void component_queue_flush(struct component_queue *q)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    CLEANUP(strbuf_done) struct strbuf out = {0};
+    const struct im *im = q->worker->im;
+    const uint64_t applied = replica_applied(im_replica(im));
+
+    if (applied == q->read_at)
+        return;
+    const Store__PeerQueueRow *row = read_peer_queue(im_view(im), q->id, &arena);
+    if (!row || row->count == 0 || row->last <= q->position) {
+        q->read_at = applied;
+        return;
+    }
+    if (remote_domain_where(q->worker, span_text(q->domain)) != im->config.node_id)
+        return;
+    READ_EACH (read_peer_outbox, it, im_view(im), q->id, MAX(q->position, row->trimmed), &arena,
+               NULL) {
+        federation_render_item(im_view(im), it.row->item, &out);
+        q->position = it.row->item->position;
+        if (out.size >= COMPONENT_QUEUE_BATCH_SIZE)
+            break;
+    }
+    if (out.size)
+        stream_channel_write(q->channel, 0, strbuf_span(&out));
+}
+
+static void component_queue_woken(uint64_t applied, void *arg)
+{
+    (void)applied;
+    component_queue_flush(arg);
+}
+
+static void component_queue_trimmed(int rc, const Store__Result *result, void *arg)
+{
+    struct component_queue *q = arg;
+    (void)rc; /* the next tick tries again */
+    (void)result;
+
+    q->is_trimming = false;
+    if (!q->channel)
+        free(q);
+}
+
+static void component_queue_trim(struct component_queue *q)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    const Store__PeerQueueRow *row = read_peer_queue(im_view(q->worker->im), q->id, &arena);
+    Store__PeerChange change = STORE__PEER_CHANGE__INIT;
+
+    if (!row || row->trimmed >= q->position || q->is_trimming || q->worker->is_closing)
+        return;
+    change.step = STORE__PEER_CHANGE__STEP__FEDERATION_DONE;
+    change.peer_id = q->id;
+    change.position = q->position;
+    q->is_trimming = true;
+    im_commit(q->worker, STORE_COMMAND(PEER_CHANGE, peer_change, &change),
+              component_queue_trimmed, q);
+}
+
+/* A standby becomes active without a commit, so the tick reads the queue too. */
+static void component_queue_ticked(struct wheel_timer *timer, void *arg)
+{
+    struct component_queue *q = arg;
+
+    component_queue_trim(q);
+    component_queue_flush(q);
+    loop_timer_after(q->worker->loop, timer, COMPONENT_QUEUE_TICK_MS);
+}
+
+struct component_queue *component_queue_open(struct im_worker *w, const char *domain,
+                                             struct stream_channel *channel)
+{
+    struct component_queue *q = mem_zeroed(1, sizeof(*q));
+
+    *q = (struct component_queue){.worker = w,
+                                  .domain = domain,
+                                  .channel = channel,
+                                  .tick = {.expired = component_queue_ticked, .arg = q},
+                                  .id = apply_component_queue(span_text(domain))};
+    if (wakeup_open(w->loop, component_queue_woken, q, &q->wakeup) == 0)
+        replica_listen(im_replica(w->im), q->wakeup);
+    loop_timer_after(w->loop, &q->tick, COMPONENT_QUEUE_TICK_MS);
+    return q;
+}
+
+void component_queue_close(struct component_queue *q)
+{
+    wheel_cancel(loop_wheel(q->worker->loop), &q->tick);
+    if (q->wakeup) {
+        replica_unlisten(im_replica(q->worker->im), q->wakeup);
+        wakeup_close(q->wakeup);
+    }
+    q->channel = NULL;
+    if (!q->is_trimming)
+        free(q);
+}
+
+/* ---- Components that stay away ---------------------------------------------------------- */
+
+struct component_scan {
+    struct im_worker *worker;
+    struct hashmap former, *away; /* from a domain to the time at which it was first missed */
+    bool is_leader, has_any;
+};
+
+static bool component_queue_scan(struct span domain, void *arg)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    struct component_scan *scan = arg;
+    const uint64_t now_ms = loop_now_ms(scan->worker->loop);
+    Store__PeerChange change = STORE__PEER_CHANGE__INIT;
+
+    scan->has_any = true;
+    if (!scan->is_leader || im_worker_reaches(scan->worker, domain))
+        return true;
+    change.peer_id = apply_component_queue(domain);
+    const Store__PeerQueueRow *row =
+        read_peer_queue(im_view(scan->worker->im), change.peer_id, &arena);
+    if (!row || row->max == 0)
+        return true;
+    const uint64_t *former_ms = hashmap_find(&scan->former, domain);
+    if (former_ms && now_ms - *former_ms >= COMPONENT_QUEUE_AWAY_MS) {
+        change.step = STORE__PEER_CHANGE__STEP__FEDERATION_DONE;
+        change.error = UNCONST(refusal_text(REFUSAL_REMOTE_SERVER_TIMEOUT));
+        im_commit(scan->worker, STORE_COMMAND(PEER_CHANGE, peer_change, &change), NULL, NULL);
+        return true;
+    }
+    uint64_t *since_ms = mem_zeroed(1, sizeof(*since_ms));
+    *since_ms = former_ms ? *former_ms : now_ms;
+    (void)hashmap_set(scan->away, domain, since_ms);
+    return true;
+}
+
+bool component_queue_watch(struct im_worker *w, struct hashmap *away, bool is_leader)
+{
+    struct component_scan scan = {
+        .worker = w, .former = *away, .away = away, .is_leader = is_leader};
+    void *since_ms = NULL;
+
+    *away = (struct hashmap){0};
+    remote_domain_each(w->im, component_queue_scan, &scan);
+    for (size_t at = 0; hashmap_next(&scan.former, &at, NULL, &since_ms);)
+        free(since_ms);
+    hashmap_done(&scan.former);
+    return scan.has_any;
+}

@@ -1,0 +1,141 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: Apache-2.0
+"""A component is like a federated server: in our rooms, with its own rooms, and for uploads."""
+
+import html
+import pathlib
+import re
+import sys
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
+import cases
+from cases import case, expect, wait_for
+from clusterwork import close, cluster, online, resume
+from component_wire import GATEWAY, component, configured
+from provisioning import web_session
+from server import DOMAIN
+from wire import SM, show
+
+BOT, CHANNEL = f"bot@{GATEWAY}/a", f"channel@{GATEWAY}"
+MUC = "http://jabber.org/protocol/muc"
+
+
+def groupchat(sender, to, body):
+    return f"<message from='{sender}' to='{to}' type='groupchat'><body>{body}</body></message>"
+
+
+def presence_of(client, sender, kind=None, limit_s=20):
+    client.until(lambda e: e.get("from") == sender and e.get("type") == kind, limit_s)
+
+
+def meet(nodes, name):
+    """Alice invites the bot to a new room for members, and it enters at another node."""
+    room = f"{name}@conference.{DOMAIN}"
+    nodes[0].ctl("room", "add", name, "alice", "--members-only")
+    gateway, alice = component(nodes[1]), online(nodes[0], "alice", name)
+    enter = f"<presence from='{BOT}' to='{room}/bot'><x xmlns='{MUC}'/></presence>"
+    gateway.send(enter)
+    gateway.until("registration-required")
+    gateway.send(groupchat(BOT, room, "from outside"))
+    gateway.until("<message", "type='error'")
+    alice.send(f"<presence to='{room}/alice'><x xmlns='{MUC}'/></presence>")
+    presence_of(alice, f"{room}/alice")
+    alice.send(f"<message to='{room}'><x xmlns='{MUC}#user'><invite to='bot@{GATEWAY}'/></x>"
+               "</message>")
+    gateway.until("<invite")
+    gateway.send(enter)
+    gateway.until(f"{room}/alice", "code='110'", "<subject")
+    presence_of(alice, f"{room}/bot")
+    return room, gateway, alice
+
+
+@case
+def it_is_an_occupant():
+    nodes = configured()
+    room, gateway, alice = meet(nodes, "ops")
+    gateway.send(groupchat(BOT, room, "an alert"))
+    expect(alice.wait_message("an alert").get("from") == f"{room}/bot", "another sender")
+    alice.message(f"{room}/bot", "in private")
+    gateway.until("in private", f"from='{room}/alice'")
+    alice.send(f"<iq to='{room}/bot' type='get' id='v'><query xmlns='jabber:iq:version'/></iq>")
+    expect(alice.jid not in gateway.until("iq:version", f"from='{room}/alice'"), "her address")
+    gateway.send(f"<iq from='{BOT}' to='{room}' type='get' id='i'>"
+                 "<query xmlns='http://jabber.org/protocol/disco#info'/></iq>")
+    gateway.until("muc_membersonly")
+    gateway.send("</stream:stream>")
+    gateway.until("</stream:stream>")
+    wait_for("its absence", lambda: "remote-server-timeout" in show(
+        alice.ask("<ping xmlns='urn:xmpp:ping'/>", to=GATEWAY)))
+    alice.send(groupchat(alice.jid, room, "meanwhile"))
+    alice.wait_message("meanwhile")
+    gateway = component(nodes[2])
+    gateway.until("meanwhile")
+    nodes[0].ctl("room", "affiliate", "ops", f"bot@{GATEWAY}", "outcast")
+    gateway.until("code='301'")
+    alice.leave()
+    gateway.socket.close()
+
+
+@case
+def its_rooms_survive_a_resumption_on_another_node():
+    nodes = configured()
+    gateway, alice = component(nodes[0]), online(nodes[1], "alice", "irc")
+    alice.cut()
+    gateway.send(f"<presence from='{CHANNEL}/pat' to='{alice.jid}'><x xmlns='{MUC}#user'/>"
+                 "</presence>" + groupchat(f"{CHANNEL}/pat", alice.jid, "while cut"))
+    gateway.ask(BOT, "<ping xmlns='urn:xmpp:ping'/>")
+    alice, answer = resume(nodes[2], alice, "alice")
+    expect(answer.tag == SM + "resumed", show(answer))
+    presence_of(alice, f"{CHANNEL}/pat")
+    alice.wait_message("while cut")
+    alice.send(groupchat(alice.jid, CHANNEL, "back again"))
+    gateway.until("back again")
+    gateway.socket.close()
+    presence_of(alice, f"{CHANNEL}/pat", "unavailable")
+    alice.leave()
+
+
+@case
+def it_uploads_a_file():
+    node = configured()[0]
+    gateway = component(node)
+    gateway.send(f"<iq from='{BOT}' to='{DOMAIN}' type='get' id='i'>"
+                 "<query xmlns='http://jabber.org/protocol/disco#items'/></iq>")
+    gateway.until(f"upload.{DOMAIN}", f"conference.{DOMAIN}", "</iq>")
+    gateway.send(f"<iq from='{BOT}' to='upload.{DOMAIN}' type='get' id='s'>"
+                 "<request xmlns='urn:xmpp:http:upload:0' filename='a.txt' size='5'/></iq>")
+    put, get = (html.unescape(url).replace(f"upload.{DOMAIN}", node.address)
+                for url in re.findall("url='(.*?)'", gateway.until("</slot>")))
+    with web_session(node) as session:
+        expect(session.put(put, data=b"graph").status_code == 201, "not stored")
+        expect(session.get(get).content == b"graph", "another file")
+    gateway.socket.close()
+
+
+@case
+def occupants_leave_when_it_stays_away():
+    room, gateway, alice = meet(configured(), "quiet")
+    gateway.socket.close()
+    presence_of(alice, f"{room}/bot", "unavailable", 90)
+    alice.leave()
+
+
+@case
+def its_messages_wait_for_a_quorum():
+    node, *others = configured()
+    gateway, alice = component(node), online(node, "alice", "outage")
+    for other in others:
+        other.kill()
+    wait_for("a refused write", lambda: node.ctl(
+        "team", "join", "x", "bob", may_fail=True).returncode, 60)
+    gateway.send("".join(groupchat(f"{CHANNEL}/pat", alice.jid, n) for n in range(20)))
+    others[0].spawn()
+    for n in range(20):
+        alice.wait_message(str(n), 60)
+    alice.leave()
+    gateway.socket.close()
+    cluster()
+
+
+if __name__ == "__main__":
+    sys.exit(cases.main(close))
