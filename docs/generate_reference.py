@@ -40,7 +40,7 @@ API_TASKS = {
     "Users and contacts": "EndUser User Person Team Roster ContactGroup Domain "
                           "FeatureGroupTemplate Bulk Job Migration",
     "Presence and events": "Event Session Pws Calendar CalendarServer",
-    "Rooms and messages": "Room Message Announcement PushSettings PushApp PushDevice",
+    "Rooms and messages": "Room Message Webhook Announcement PushSettings PushApp PushDevice",
     "LDAP directories": "LdapSystem LdapDirectory LdapFilter LdapAuthentication Ldap",
     "Logins and credentials": "Auth ApiToken AdminCertificate AppUser Login Oauth OauthClient "
                               "SingleSignOn IdentityProvider Sso",

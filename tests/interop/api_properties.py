@@ -42,6 +42,7 @@ SAMPLES = {
     "JabberConfig": {"name": "a.xml"},
     "Line": {"name": "1000"},
     "PushApp": {"type": "apns", "keyId": "A" * 10, "teamId": "B" * 10, "topic": "test.app"},
+    "Webhook": {"user": "alice"},
 }
 started = contextlib.ExitStack()
 
