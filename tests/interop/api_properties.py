@@ -248,7 +248,7 @@ def check_updates(kind, update):
             expect(before == wanted, "setting", key, "gives",
                    {name: now for name, now in before.items() if now != wanted[name]})
         expect(accepted, "no change was accepted")
-        kind.http("PATCH", kind.http("GET"))
+        kind.http("PATCH", kind.http("GET") | {"version": "0"})  # a status report may intervene
         expect(kind.state() == before, "writing back changes", before, "to", kind.state())
 
 
@@ -339,7 +339,7 @@ def a_stale_version_stops_every_write():
     http("DELETE", f"/v1/apiTokens/{token['name']}", **stale)
     http("POST", "/v1/users", {"user": "dave", "password": "x"})
     http("DELETE", "/v1/users/dave", **stale)
-    http("DELETE", "/v1/users/dave", params={"version": http("GET", "/v1/endUsers/dave")["version"]})
+    http("DELETE", "/v1/users/dave?version=" + http("GET", "/v1/endUsers/dave")["version"])
 
 
 # ---- Other routes
@@ -398,6 +398,18 @@ def pages(path, query):
     expect(False, path, "has no last page")
 
 
+def page_count(path, query):
+    """0 if the pages do not add up to the whole list, which may have changed meanwhile."""
+    whole = http("GET", path, params=query)
+    key = next(key for key, value in whole.items() if isinstance(value, list))
+    size = max(1, len(whole[key]) // 3)
+    parts = [page[key] for page in pages(path, query | {"pageSize": size})]
+    expect(max(map(len, parts)) <= size, path, "ignores the page size")
+    names = [[next(iter(row.values())) if isinstance(row, dict) else row for row in rows]
+             for rows in (whole[key], [row for part in parts for row in part])]
+    return len(parts) if names[0] == names[1] else 0
+
+
 @case
 def every_list_takes_a_page_size():
     central().ctl("team", "join", "staff", "alice", "bob", "carol")
@@ -409,14 +421,7 @@ def every_list_takes_a_page_size():
         if path in ("/v1/logs", "/v1/auditRecords", "/v1/check:listProblems"):
             continue  # they change by themselves
         query = {p["name"]: VALUES[p["name"]] for p in operation["parameters"] if p.get("required")}
-        whole = http("GET", path, params=query)
-        key = next(key for key, value in whole.items() if isinstance(value, list))
-        size = max(1, len(whole[key]) // 3)
-        parts = [page[key] for page in pages(path, query | {"pageSize": size})]
-        names = [[next(iter(row.values())) if isinstance(row, dict) else row for row in rows]
-                 for rows in (whole[key], [row for part in parts for row in part])]
-        expect(names[0] == names[1] and max(map(len, parts)) <= size, path, *names)
-        paged += len(parts) > 1
+        paged += cases.wait_for(path, functools.partial(page_count, path, query), 60) > 1
     expect(paged >= 4, "only", paged, "lists had several pages")
 
 
@@ -433,7 +438,7 @@ def a_room_comes_in_pages():
     cases.wait_for("occupants", lambda: len(http("GET", "/v1/rooms/paged")["inside"]) == 3, 60)
     whole, parts = http("GET", "/v1/rooms/paged"), list(pages("/v1/rooms/paged", {"pageSize": 1}))
     for key in ("members", "inside"):
-        expect(len(parts) == 3 and [row for part in parts for row in part[key]] == whole[key], parts)
+        expect(len(parts) == 3 and [row for part in parts for row in part[key]] == whole[key], key)
     for start in range(0, 1100, 50):
         items = "".join(f"<item affiliation='outcast' jid='u{number}@other.test'/>"
                         for number in range(start, start + 50))

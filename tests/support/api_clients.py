@@ -9,9 +9,11 @@ from folder_lock import locked_folder
 from server import ROOT
 from stock_client import run
 
-PACKAGES = {"openapi-python-client": "0.29.0", "grpcio-tools": "1.86.1"}
+# OpenAPI Generator's client needs urllib3 2, which Debian 12's requests does not accept.
+PACKAGES = {"openapi-python-client": "0.29.0", "grpcio-tools": "1.86.1", "urllib3": "2.5.0",
+            "requests": "2.32.5", "python-dateutil": "2.9.0.post0"}
 VENV = ROOT / "build/tests" / "-".join(["api-clients", *PACKAGES.values()])
-OPENAPI_GENERATOR = "7.26.0"
+OPENAPI_GENERATOR = "7.27.0"
 JAR = ROOT / f"build/tests/openapi-generator/openapi-generator-cli-{OPENAPI_GENERATOR}.jar"
 
 
