@@ -43,11 +43,11 @@ WRITE_ONLY = {
     "PresenceGateway": ("password",),
     "PushApp": ("key",),
     "TelephonyCluster": ("axlPassword", "phonePresence"),
-    "Webhook": ("replaceUrl", "verifier"),
+    "Webhook": ("replaceUrl",),
 }
 # Replies also omit what is derived from a password, and a login's token, which becomes a cookie.
 INTERNAL = {"AppUser": ("verifier",), "EndUser": ("sipDigests",), "IlsConfig": ("passwordKey",),
-            "OauthClient": ("verifier",), "Identity": ("sessionToken",)}
+            "OauthClient": ("verifier",), "Webhook": ("verifier",), "Identity": ("sessionToken",)}
 OMITTED = {name: WRITE_ONLY.get(name, ()) + INTERNAL.get(name, ())
            for name in (*WRITE_ONLY, *INTERNAL)}
 
