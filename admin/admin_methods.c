@@ -12,6 +12,8 @@
 #include "admin/compliance/compliance_work.h"
 #include "admin/compliance/export_api.h"
 #include "admin/console/event_stream.h"
+#include "admin/events/event_api.h"
+#include "admin/events/presence_api.h"
 #include "admin/features/calendar_admin.h"
 #include "admin/features/federation_module.h"
 #include "admin/features/pws_admin.h"
@@ -125,6 +127,8 @@ static const struct services_module *const modules[] = {
     &phone_module,
     &grpc_reflection_module,
     &event_stream_module,
+    &presence_api_module,
+    &event_api_module,
     &sso_module,
     &saml_refresh_module,
     &federation_module,

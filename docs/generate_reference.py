@@ -39,7 +39,7 @@ SEEDS_HELP = ("HOST[:PORT] of the cluster's nodes, at most 32; the default port 
 API_TASKS = {
     "Users and contacts": "EndUser User Person Team Roster ContactGroup Domain "
                           "FeatureGroupTemplate Bulk Job Migration",
-    "Presence and events": "Event Session Pws Calendar CalendarServer",
+    "Presence and events": "Presence NamedEvent Event Session Pws Calendar CalendarServer",
     "Rooms and messages": "Room Message Webhook Announcement PushSettings PushApp PushDevice",
     "LDAP directories": "LdapSystem LdapDirectory LdapFilter LdapAuthentication Ldap",
     "Logins and credentials": "Auth ApiToken AdminCertificate AppUser Login Oauth OauthClient "

@@ -3,9 +3,11 @@
 
 #include <stdio.h>
 
+#include "admin/admin_server.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "cluster/cluster.h"
+#include "node/admin_hub.h"
 #include "node/auth/auth_penalty.h"
 #include "node/auth/auth_service.h"
 #include "node/auth/credentials.h"
@@ -15,6 +17,7 @@
 #include "node/presence_node_core.h"
 #include "node/pws_server.h"
 #include "node/sip_server.h"
+#include "node/thread/loop_call.h"
 #include "node/worker_set.h"
 #include "node/xmpp/migration_import.h"
 #include "replication/replica.h"
@@ -106,6 +109,39 @@ static int node_ask_calendar(struct calendar_admin_query *query, void *arg)
                                                : ERR_CLOSED;
 }
 
+static struct presence_source *node_presence(void *arg)
+{
+    struct presence_node *node = arg;
+    if (node_phase_of(node) != NODE_SERVING)
+        return NULL;
+    if (!node->admin_hub)
+        node->admin_hub = admin_hub_open(worker_set_im(node->workers));
+    return node->admin_hub;
+}
+
+static void node_close_workers(void *arg)
+{
+    const struct presence_node *node = arg;
+    worker_set_close(node->workers);
+}
+
+static void node_admin_hub_closed(void *arg)
+{
+    struct presence_node *node = arg;
+    loop_call_send(node->main, node_close_workers, node);
+}
+
+static void node_close_admin_hub(void *arg)
+{
+    struct presence_node *node = arg;
+    admin_hub_close(STEAL(node->admin_hub), node_admin_hub_closed, node);
+}
+
+void node_hooks_close_workers(struct presence_node *node)
+{
+    loop_call_send(admin_server_loop(node->admin), node_close_admin_hub, node);
+}
+
 static void node_login_checked(const struct auth_result *result, void *arg)
 {
     struct admin_hooks_login *login = arg;
@@ -176,6 +212,7 @@ struct admin_hooks node_hooks_make(struct presence_node *node)
                                 .list_sip = node_list_sip,
                                 .ask_pws = node_ask_pws,
                                 .ask_calendar = node_ask_calendar,
+                                .presence = node_presence,
                                 .ldap = node_ldap,
                                 .throttles = node_throttles,
                                 .login = node_login};

@@ -8,3 +8,6 @@ struct presence_node;
 
 /* All hooks but cluster_initialised. node is borrowed. */
 struct admin_hooks node_hooks_make(struct presence_node *node);
+
+/* Closes the hub that the hooks use, and then the workers. Call it on the main thread. */
+void node_hooks_close_workers(struct presence_node *node);

@@ -267,8 +267,7 @@ static void node_front_end_closed(void *arg)
 /* The SIP, PWS and calendar threads call into the workers, which stop after them. */
 static void node_hub_closed(void *arg)
 {
-    struct presence_node *node = arg;
-    worker_set_close(node->workers);
+    node_hooks_close_workers(arg);
 }
 
 /* Ended sessions wait until their end is committed, which needs a leader. Without one, close

@@ -44,7 +44,8 @@ struct presence_node {
     struct admin_server *admin;
 
     struct credentials *credentials;
-    struct auth_service *admin_auth; /* for the admin loop; created at its first login */
+    struct auth_service *admin_auth;   /* for the admin loop; created at its first login */
+    struct presence_source *admin_hub; /* for the admin loop; opened at its first use */
     struct worker_set *workers;
     struct web_server *web;
     struct sip_server *sip;

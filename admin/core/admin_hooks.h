@@ -22,6 +22,7 @@ struct admin_migration;
 struct arena;
 struct calendar_admin_query;
 struct ldap_auth;
+struct presence_source;
 struct pws_admin_query;
 struct sip_admin_query;
 struct statedb_view;
@@ -203,6 +204,8 @@ struct admin_hooks {
     int (*ask_pws)(struct pws_admin_query *query, void *arg);
     /* Likewise (admin/features/calendar_admin.h). */
     int (*ask_calendar)(struct calendar_admin_query *query, void *arg);
+    /* admin/events/presence_source.h; NULL while the node is starting or stopping. */
+    struct presence_source *(*presence)(void *arg);
     void (*login)(struct admin_hooks_login *login, void *arg);
     struct ldap_auth *(*ldap)(void *arg); /* NULL while the node is starting or stopping */
     void (*throttles)(struct admin_hooks_throttles *query, void *arg);

@@ -127,7 +127,7 @@ static void rest_call_body(struct http_exchange *x, struct span frame)
         c->answer = document;
         return;
     }
-    rest_call_stream(c, document, NULL);
+    rest_call_stream(c, document, json_string_value(json_object_get(document, "eventName")));
     json_decref(document);
 }
 

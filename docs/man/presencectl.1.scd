@@ -237,6 +237,13 @@ verbs, _COMMAND_ *--help* a command's options, and *--help-all* every command.
 *deleted erase* _KIND_ _NAME_ [--id _ID_] [--yes], *deleted erase* --all [--yes]
 	End the grace period now. What is on hold stays.
 
+*presence show* _USER_...
+	Show users' presence as a colleague sees it. Exits with 1 if nobody has one of the names.
+
+*event watch* [_KIND_...] [--user _USER_]... [--after _ID_] [--seconds _NUMBER_]
+	Print events as they happen. The kinds are presence, session, user, team, room and node.
+	With *-o json*, each event is one line.
+
 *session list* [_USER_]
 	List the sessions.
 

@@ -123,6 +123,8 @@ static bool inbound_is_own(const struct peering_inbound *s, const struct inbound
     const uint64_t home = im_peer_of(im, span_text(peering_item_sender(item)));
 
     return op->relayed || home == s->peer ||
+           (item->body_case == PEERING__ITEM__BODY_PRESENCE &&
+            remote_peer_is_api_probe(item->presence)) ||
            (home == ROUTING_FEDERATION && item->body_case == PEERING__ITEM__BODY_STANZA &&
             item->stanza->occupant &&
             im_peer_of(im, span_text(item->stanza->origin_id)) == s->peer);

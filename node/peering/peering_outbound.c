@@ -7,6 +7,7 @@
 #include "node/im/core/im.h"
 #include "node/im/core/packet.h"
 #include "node/im/core/presence.h"
+#include "node/im/remote/remote_peer.h"
 #include "node/peering/peering_item.h"
 #include "proto/rpc/rpc_message.h"
 #include "replication/apply/peer/apply_outbox.h"
@@ -93,7 +94,9 @@ bool peering_outbound_presence(struct peering_outbound *o, const struct presence
 
     if (presence_is_subscription(p)) /* subscription changes use the durable queue */
         return true;
-    struct outbound_transient *t = outbound_add(o, p->to, sizeof(*p) + p->body.size, is_same);
+    CLEANUP(strbuf_done) struct strbuf buffer = {0};
+    const struct span to = p->temporary ? remote_peer_outside_address(p->to, &buffer) : p->to;
+    struct outbound_transient *t = outbound_add(o, to, sizeof(*p) + p->body.size, is_same);
     if (!t->presence)
         t->presence = presence_new(p);
     return o->size <= PEERING_OUTBOUND_SIZE_MAX;

@@ -2,6 +2,7 @@
 #include "replication/apply/apply_group.h"
 
 #include "replication/apply/apply.h"
+#include "replication/apply/apply_event.h"
 #include "replication/apply/apply_node.h"
 
 enum { GROUP_BY_MAX = 255 }; /* bytes of an administrator's name */
@@ -231,6 +232,7 @@ static void group_add_event(struct apply *a, const Store__NodeRow *row,
         event.by = group_orderer(a, row);
     keyspace_node_event(&a->key, a->group, a->index, row->node_id);
     apply_put(a, KEYSPACE_CLUSTER, &event.base);
+    apply_event_node(a, &event);
 }
 
 /* Returns whether an event was recorded. */

@@ -70,6 +70,7 @@ enum {
     LEVEL_SPOOLED_TIMES = 4, /* archives find spooled messages under their own time */
     LEVEL_VERSIONED_REMOVAL = 4,
     LEVEL_PARTIAL_RESTORE = 4,
+    LEVEL_NAMED_EVENTS = 4,
     LEVEL_RETRACTION_STEPS = 4,
     LEVEL_KEPT_ROOMS = 4,      /* a temporary room outlasts a failed resumption */
     LEVEL_PEER_FEATURES = 4,   /* relayed stanzas, erasures, and messages recorded when sent */

@@ -161,7 +161,8 @@ static int feed_stored(struct feed_merge *m, uint64_t index, const Store__Messag
         const Store__FeedRow *row = ROW_TYPE_CALL(store__feed_row, feed_unpack, m, rows->value);
         if (!row)
             return ERR_CORRUPT;
-        if (row->kind == STORE__FEED_ROW__KIND__MESSAGE ||
+        if (row->kind == STORE__FEED_ROW__KIND__KIND_UNSPECIFIED || /* read_event.h */
+            row->kind == STORE__FEED_ROW__KIND__MESSAGE ||
             row->kind == STORE__FEED_ROW__KIND__SENT ||
             row->kind == STORE__FEED_ROW__KIND__ROOM_MESSAGE)
             continue;

@@ -51,7 +51,7 @@ static void fuzz_words(struct span text)
 {
     assert(rpc_call_timeout_parse(text) <= 99999999ULL * 3600000);
     const enum rpc_role role = rpc_table_token_role_parse(text);
-    assert(rpc_table_role_parse(text) == (role == RPC_ROLE_SENDER ? RPC_ROLE_UNSET : role));
+    assert(rpc_table_role_parse(text) == (role < RPC_ROLE_VIEWER ? RPC_ROLE_UNSET : role));
     assert(role == RPC_ROLE_UNSET || span_is(text, rpc_table_role_name(role)));
 }
 

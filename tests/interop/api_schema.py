@@ -39,7 +39,7 @@ def schemathesis_finds_no_server_error():
                 "--checks",
                 "not_a_server_error,content_type_conformance,response_schema_conformance",
                 "--exclude-path-regex",
-                "^/v1/(events|health:watch)$",  # streams without an end
+                "^/v1/(events|events:follow|health:watch)$",  # streams without an end
                 "--phases",
                 "coverage,fuzzing",
                 "--max-examples",

@@ -29,6 +29,8 @@ struct cli_client {
     const char *token;
     const ProtobufCMessageDescriptor *type; /* of the pending response */
     struct cli_reply *reply;
+    void (*each)(const void *message, void *arg);
+    void *each_arg;
     bool is_over;
 };
 
@@ -69,13 +71,23 @@ void cli_client_free(struct cli_client *c)
     free(c);
 }
 
-/* Unpacks the single message of a unary response. */
+void cli_client_set_reader(struct cli_client *c, void (*each)(const void *message, void *arg),
+                           void *arg)
+{
+    c->each = each;
+    c->each_arg = arg;
+}
+
 static void client_received(struct span message, void *arg)
 {
     struct cli_client *c = arg;
+    if (c->each && c->reply->answer)
+        protobuf_c_message_free_unpacked(STEAL(c->reply->answer), NULL);
     if (!c->reply->answer)
         c->reply->answer = protobuf_c_message_unpack(c->type, NULL, message.size,
                                                      (const uint8_t *)message.ptr);
+    if (c->each && c->reply->answer)
+        c->each(c->reply->answer, c->each_arg);
 }
 
 static void client_ended(const struct rpc_client_outcome *outcome, void *arg)
@@ -152,7 +164,7 @@ const ProtobufCMessage *cli_client_call(struct cli_client *c,
                                              .authorization = authorization.data,
                                              .authority = cli_transport_authority(c->transport),
                                              .agent = "presencectl",
-                                             .timeout_ms = c->timeout_ms,
+                                             .timeout_ms = c->each ? 0 : c->timeout_ms,
                                              .message_max = ANSWER_MAX,
                                              .field = c->is_consistent ? &consistent : NULL,
                                              .events = &events,
@@ -180,7 +192,9 @@ const ProtobufCMessage *cli_client_call(struct cli_client *c,
     strbuf_add_text(&ret_reply->message, rc == RPC_STATUS_DEADLINE_EXCEEDED
                                              ? "the node did not answer in time"
                                              : "the connection to the node was lost");
-    strbuf_add_text(&ret_reply->hint, "check whether the change was applied before you retry");
+    if (!c->each)
+        strbuf_add_text(&ret_reply->hint,
+                        "check whether the change was applied before you retry");
     return NULL;
 }
 

@@ -55,6 +55,11 @@ const ProtobufCMessage *cli_client_call(struct cli_client *c,
                                         struct cli_reply *ret_reply);
 void cli_client_reply_done(struct cli_reply *reply);
 
+/* Makes the following calls read a stream: each() gets every message, borrowed, and the reply's
+ * answer is the last one. The timeout then applies to the silence between messages. */
+void cli_client_set_reader(struct cli_client *c, void (*each)(const void *message, void *arg),
+                           void *arg);
+
 /* The two arguments `method` and `request` of a call; the compiler checks that they match. */
 #define CLI_REQUEST(method, request) RPC_SIGNATURE(method), RPC_REQUEST(method, request)
 

@@ -129,8 +129,14 @@ bool im_is_local(const struct im *im, struct span address)
 
 uint64_t im_peer_of(const struct im *im, struct span address)
 {
-    return atomic_cell_get(&im->is_peered) ? routing_peer(im_view(im), im_domain(im), address)
-                                           : 0;
+    if (!atomic_cell_get(&im->is_peered))
+        return 0;
+    const struct span domain = routing_domain(address), prefix = SPAN(IM_PEER_KEY_PREFIX);
+    char digits[IM_PEER_KEY_SIZE];
+    if (domain.ptr == address.ptr || !span_has_prefix(domain, prefix))
+        return routing_peer(im_view(im), im_domain(im), address);
+    (void)snprintf(digits, sizeof(digits), "%.*s", SPAN_ARG(span_from(domain, prefix.size)));
+    return strtoull(digits, NULL, 16);
 }
 
 void im_set_peered(struct im *im)

@@ -100,7 +100,8 @@ struct span im_domain(const struct im *im); /* default domain; base of room and 
 /* Whether the JID belongs to a domain of the cluster, and otherwise what serves it. */
 bool im_is_local(const struct im *im, struct span address);
 enum routing im_realm(const struct im *im, struct span address);
-/* The peer cluster that hosts a JID, or 0. Such a JID is not local. */
+/* The peer cluster that hosts a JID, or 0. Such a JID is not local. Its domain may be a peer's
+ * key (remote_peer_is_api_probe()). */
 uint64_t im_peer_of(const struct im *im, struct span address);
 /* Enables the lookup of peer clusters; until then im_peer_of() does not read the store. */
 void im_set_peered(struct im *im);

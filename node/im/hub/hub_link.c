@@ -19,7 +19,7 @@ struct hub_link_note {
     struct message *detached;
     struct record_peers_node node;
     uint32_t access;
-    bool is_on, is_dnd;
+    bool is_on, is_dnd, wants_states;
     struct span first, second; /* point into `text` */
     char text[];
 };
@@ -251,17 +251,19 @@ static void hub_link_observe_run(struct hub_link_call *call)
 {
     struct hub_link *link = call->link;
     link->is_observing = CONTAINER_OF(call, struct hub_link_note, call)->is_on;
+    link->wants_states = CONTAINER_OF(call, struct hub_link_note, call)->wants_states;
     hashmap_done(&link->observed);
     link->observed = (struct hashmap){0};
     if (link->is_observing)
         presentity_all_changed(link->worker);
 }
 
-void hub_link_observe(struct hub_link *link, bool is_observing)
+void hub_link_observe(struct hub_link *link, bool is_observing, bool wants_states)
 {
     struct hub_link_note *n = hub_link_note_new(SPAN_NONE, SPAN_NONE);
     n->call.run = hub_link_observe_run;
     n->is_on = is_observing;
+    n->wants_states = wants_states;
     hub_link_post(link, &n->call);
 }
 
@@ -296,10 +298,34 @@ static void hub_link_report(struct hub_link *link, struct span user,
     hub_link_emit(link, &n->call);
 }
 
+static void hub_link_public_done(struct hub_link_call *call, bool is_closed)
+{
+    (void)is_closed;
+    const struct hub_link_note *n = CONTAINER_OF(call, struct hub_link_note, call);
+    const struct im_hub_observer *observer = &call->hub->observer;
+    if (observer->state_changed)
+        observer->state_changed(observer->arg, n->first,
+                                n->state ? n->state : call->hub->offline);
+}
+
+static void hub_link_report_public(const struct hub_link *link, struct span user,
+                                   struct presence_state *state)
+{
+    if (link->worker !=
+        im_worker_of(link->worker->im, user)) /* it has no sessions of the user */
+        return;
+    struct hub_link_note *n = hub_link_note_new(user, SPAN_NONE);
+    n->call.done = hub_link_public_done;
+    n->state = presentity_public_state(link->worker, user, state);
+    hub_link_emit(link, &n->call);
+}
+
 void hub_link_composed(struct im_worker *w, struct span user, const struct composition *c)
 {
     SLIST_EACH (link, &w->hubs, entry) {
-        if (link->is_observing)
+        if (link->wants_states)
+            hub_link_report_public(link, user, c->state);
+        else if (link->is_observing)
             hub_link_report(link, user, c);
         if (hashmap_find(&link->watched, user))
             hub_link_emit_state(link, user, c->state, 0);

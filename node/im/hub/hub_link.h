@@ -31,7 +31,7 @@ struct hub_link {
     struct hashmap observed;     /* signed-in user to whether DND is set */
     struct hashmap receivers;    /* id to struct hub_receiver_session */
     size_t call_count;           /* running calls; the link outlives them */
-    bool is_observing;
+    bool is_observing, wants_states;
 };
 
 /* A request from the hub, or an event from the worker. Embed it in a heap object. */
@@ -61,7 +61,7 @@ void hub_link_post(struct hub_link *link, struct hub_link_call *call);
  * of hub_contact.h in place of the user names a remote contact. */
 void hub_link_watch(struct hub_link *link, struct span user, bool is_watched);
 void hub_link_add_lamp(struct hub_link *link, struct span key); /* see hub_contact.h */
-void hub_link_observe(struct hub_link *link, bool is_observing);
+void hub_link_observe(struct hub_link *link, bool is_observing, bool wants_states);
 
 /* ---- On the worker ---------------------------------------------------------------------- */
 

@@ -46,12 +46,18 @@ enum watcher_permission presentity_permission(const struct im *im, struct span p
     return is_pending ? WATCHER_PENDING : WATCHER_REJECTED;
 }
 
+/* The admin API watches peers' users under the cluster's domain. */
+static bool presentity_may_watch(const struct im *im, struct span subscriber)
+{
+    return span_equal(subscriber, im_domain(im)) || user_is_enabled(im, subscriber);
+}
+
 enum watcher_permission presentity_remote_permission(const struct im *im,
                                                      struct span presentity,
                                                      struct span subscriber, bool is_approved)
 {
     READ_OWNED Store__RosterRow *row = NULL;
-    if (!user_is_enabled(im, subscriber) || !im_peer_of(im, presentity))
+    if (!presentity_may_watch(im, subscriber) || !im_peer_of(im, presentity))
         return WATCHER_NO_USER;
     if (read_privacy_blocks(im_view(im), subscriber, READ_PRIVACY_PRESENCE_IN, presentity) != 0)
         return WATCHER_BLOCKED;
@@ -96,7 +102,7 @@ bool presentity_probe_remote(struct im_worker *w, struct span subscriber,
 void presentity_lease_remote(struct im_worker *w, struct span subscriber,
                              struct span presentity, bool has_lamp)
 {
-    if (w->is_open && !w->is_closing && user_is_enabled(w->im, subscriber))
+    if (w->is_open && !w->is_closing && presentity_may_watch(w->im, subscriber))
         presentity_probe(
             w, subscriber,
             (struct presence){.temporary = PRESENCE_TEMPORARY,
@@ -422,6 +428,21 @@ static struct composition presentity_merge(struct im_worker *w, struct span user
     count += presentity_read_sessions(user_find(w, user), needs_state ? &arena : NULL, sessions,
                                       inputs + count);
     return composition_merge(inputs, count, w->settings.shows_offline_phone);
+}
+
+struct presence_state *presentity_public_state(struct im_worker *w, struct span user,
+                                               struct presence_state *composed)
+{
+    const struct composition c =
+        composed ? (struct composition){.state = presence_state_ref(composed)}
+                 : presentity_merge(w, user, true);
+    presence_state_unref(c.published);
+    if (presence_state_is_open(c.state) &&
+        read_privacy_blocks(im_view(w->im), user, READ_PRIVACY_PRESENCE_OUT,
+                            im_domain(w->im)) == 0)
+        return c.state;
+    presence_state_unref(c.state);
+    return NULL;
 }
 
 /* Shows the publications as a resource, and their occupation in the sessions. */

@@ -13,6 +13,7 @@
 #include "node/im/message/delivery.h"
 #include "node/im/presence/availability.h"
 #include "node/im/presence/pep_notify.h"
+#include "node/im/presence/presentity.h"
 #include "node/im/presence/temporary_presence.h"
 #include "node/im/remote/remote_domain.h"
 #include "node/im/stream/session_output.h"
@@ -106,6 +107,36 @@ static bool remote_peer_note(struct remote_peer *peer, struct user *u, const str
     return !is_known || !span_is_none(im_resource(p->to));
 }
 
+bool remote_peer_is_api_probe(const Peering__Presence *presence)
+{
+    return presence->kind == PEERING__PRESENCE__KIND__PROBE &&
+           presence_temporary_of(presence->reason) == PRESENCE_TEMPORARY &&
+           !strchr(presence->from, '@') &&
+           span_is(im_resource(span_text(presence->from)), PRESENTITY_RESOURCE);
+}
+
+static struct span remote_peer_sender(uint64_t peer, const Peering__Presence *presence,
+                                      struct strbuf *buffer)
+{
+    const struct span from = span_text(presence->from);
+    char key[IM_PEER_KEY_SIZE];
+
+    if (!remote_peer_is_api_probe(presence))
+        return from;
+    strbuf_add(buffer, im_bare(from));
+    strbuf_printf(buffer, "@%s/" PRESENTITY_RESOURCE, im_peer_key(peer, key).ptr);
+    return strbuf_span(buffer);
+}
+
+struct span remote_peer_outside_address(struct span address, struct strbuf *buffer)
+{
+    if (!span_has_prefix(routing_domain(address), SPAN(IM_PEER_KEY_PREFIX)))
+        return address;
+    strbuf_add(buffer, span_first(address, span_index(address, '@')));
+    strbuf_add_text(buffer, "/" PRESENTITY_RESOURCE);
+    return strbuf_span(buffer);
+}
+
 static void remote_peer_presence(struct im_worker *w, struct remote_peer *peer,
                                  const Peering__Presence *from, struct span to)
 {
@@ -125,11 +156,12 @@ static void remote_peer_presence(struct im_worker *w, struct remote_peer *peer,
             availability_probed(w, user, span_text(from->from), 0);
         return;
     }
+    CLEANUP(strbuf_done) struct strbuf sender = {0};
     const struct presence fields = {
         .kind = kinds[from->kind],
         .temporary = temporary,
         .priority = from->priority,
-        .from = span_text(from->from),
+        .from = remote_peer_sender(peer->id, from, &sender),
         .to = to,
         .id = packet_optional(from->id),
         .lang = packet_optional(from->lang),

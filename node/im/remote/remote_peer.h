@@ -13,6 +13,7 @@
 #include <stdint.h>
 
 #include "base/util/span.h"
+#include "base/util/strbuf.h"
 #include "presenced/peering/v1/peering.pb-c.h"
 
 struct im_worker;
@@ -68,3 +69,9 @@ void remote_peer_set_snapshot(struct im_worker *w, uint64_t peer, uint64_t numbe
 uint64_t remote_peer_snapshot(struct im_worker *w, uint64_t peer);
 
 void remote_peer_done(struct im_worker *w);
+
+/* Whether a peer's admin API asks for a lease, as DOMAIN/published. The clusters may share that
+ * domain, so here the watcher is DOMAIN@PEER-KEY/published, which routes the answers. */
+bool remote_peer_is_api_probe(const Peering__Presence *presence);
+/* The address as the peer knows it. The result may point into the buffer. */
+struct span remote_peer_outside_address(struct span address, struct strbuf *buffer);

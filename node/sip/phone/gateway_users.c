@@ -225,8 +225,10 @@ static void gateway_users_observe(struct gateway_users *g)
     const struct record *record = NULL;
 
     im_hub_observe(g->context->hub,
-                   &(struct im_hub_observer){gateway_user_changed, gateway_users_nodes_changed,
-                                             gateway_user_watched, g});
+                   &(struct im_hub_observer){.user_changed = gateway_user_changed,
+                                             .nodes_changed = gateway_users_nodes_changed,
+                                             .lamp_leased = gateway_user_watched,
+                                             .arg = g});
     notifier->lamp_watches = gateway_user_watched;
     notifier->lamp_arg = g;
     for (size_t at = 0; (record = record_table_next(notifier->table, &at));)

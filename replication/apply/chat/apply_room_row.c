@@ -3,6 +3,7 @@
 
 #include "base/util/cleanup.h"
 #include "replication/apply/apply.h"
+#include "replication/apply/apply_event.h"
 #include "replication/apply/apply_grace.h"
 #include "replication/apply/chat/apply_message.h"
 #include "replication/apply/chat/apply_room_end.h"
@@ -74,6 +75,8 @@ bool apply_room_row_create(struct apply *a, struct span name, ProtobufCBinaryDat
     row->created_us = a->stamp_us;
     row->created_index = row->config_index = a->index;
     row->secret = secret;
+    if (!apply_peer_of(a, name))
+        apply_event(a, "room.created", name, SPAN_NONE);
     *ret_room = (struct apply_room_row){name, row};
     return true;
 }
@@ -196,6 +199,8 @@ void apply_room_row_delete(struct apply *a, const struct apply_room_row *room)
     const uint64_t count = room_row_count(a);
     apply_put_number(a, KEYSPACE_CLUSTER, count > 0 ? count - 1 : 0);
     apply_room_end_archive(a, room->name);
+    if (!room->row->host_peer)
+        apply_event(a, "room.removed", room->name, SPAN_NONE);
     if (room->row->tombstone)
         room_row_put_tombstone(a, room);
     else if (!room->row->host_peer)

@@ -5,6 +5,7 @@
 
 #include "base/util/cleanup.h"
 #include "replication/apply/apply.h"
+#include "replication/apply/apply_event.h"
 #include "replication/apply/chat/apply_dedupe.h"
 #include "replication/apply/chat/apply_mark.h"
 #include "replication/apply/chat/apply_message.h"
@@ -296,6 +297,8 @@ void apply_session_forget(struct apply *a, struct span user)
     for (size_t i = 0; i < ids.count; i++) {
         const Store__SessionRow *row =
             apply_session_find(a, keyspace_tail(ids.rows[i].key, KEYSPACE_SESSION_SIZE));
+        if (row && !row->ended_us)
+            apply_event(a, "session.ended", user, SPAN_NONE);
         if (row) {
             apply_occupant_end(a, row);
             apply_session_erase(a, row);
@@ -406,6 +409,7 @@ static void session_row_bind(struct apply *a, const Store__SessionClaim *c)
     row->is_resumable = c->is_resumable;
     row->claimed_us = a->stamp_us;
     row->has_mark_rows = true;
+    apply_event(a, "session.started", span_text(c->user), SPAN_NONE);
     apply_session_put(a, row);
     keyspace_session_of(&a->key, a->group, span_text(c->user), session_row_id(row));
     apply_put_bytes(a, KEYSPACE_SESSIONS_OF, SPAN(""));

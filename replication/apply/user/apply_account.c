@@ -2,6 +2,7 @@
 #include "replication/apply/user/apply_account.h"
 
 #include "replication/apply/apply.h"
+#include "replication/apply/apply_event.h"
 #include "replication/apply/peer/apply_homes.h"
 #include "replication/apply/user/apply_team.h"
 
@@ -82,6 +83,7 @@ void apply_account_user(struct apply *a, const Store__UserUpdate *c)
         row->is_team_role = false;
         apply_user_put(a, user, row);
         apply_team_set_user_role(a, user);
+        apply_event(a, "user.changed", user, SPAN_NONE);
     }
     if (!c->person)
         return;

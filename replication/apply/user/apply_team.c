@@ -5,6 +5,7 @@
 
 #include "proto/rpc/rpc_table.h"
 #include "replication/apply/apply.h"
+#include "replication/apply/apply_event.h"
 #include "replication/apply/apply_grace.h"
 #include "replication/apply/compliance/apply_holds.h"
 #include "replication/apply/removal/removal_save.h"
@@ -22,6 +23,8 @@ Store__TeamRow *apply_team(struct apply *a, const char *name)
 
 void apply_team_put(struct apply *a, const char *name, const Store__TeamRow *row)
 {
+    apply_event(a, apply_team(a, name) ? "team.changed" : "team.created", span_text(name),
+                SPAN_NONE);
     keyspace_team(&a->key, a->group, span_text(name));
     apply_put(a, KEYSPACE_CLUSTER, &row->base);
 }
@@ -56,6 +59,7 @@ void apply_team_set_user_role(struct apply *a, struct span user)
     account->role = role;
     account->is_team_role = role[0] != '\0';
     apply_user_put(a, user, account);
+    apply_event(a, "user.changed", user, SPAN_NONE);
 }
 
 static bool team_is_held(const Store__TeamRow *row)
@@ -81,6 +85,7 @@ static void team_join(struct apply *a, const char *team, struct span user, Store
     keyspace_mention(&a->key, a->group, span_text(team), KEYSPACE_MENTION_TEAM, user);
     apply_put_bytes(a, KEYSPACE_MENTIONS, SPAN(""));
     row->user_count++;
+    apply_event(a, "team.joined", span_text(team), user);
 }
 
 /* Returns whether the user was a member. */
@@ -96,6 +101,7 @@ static bool team_drop(struct apply *a, const char *team, struct span user, Store
     keyspace_mention(&a->key, a->group, span_text(team), KEYSPACE_MENTION_TEAM, user);
     apply_delete(a, KEYSPACE_MENTIONS);
     row->user_count--;
+    apply_event(a, "team.left", span_text(team), user);
     return true;
 }
 
@@ -181,6 +187,7 @@ static void team_end_step(struct apply *a, const char *team, const Store__TeamRo
     apply_holds_changed(a, row->archive, NULL, false);
     keyspace_team(&a->key, a->group, span_text(team));
     apply_delete(a, KEYSPACE_CLUSTER);
+    apply_event(a, "team.removed", span_text(team), SPAN_NONE);
 }
 
 /* All steps of a removal add to one RemovalRow. */
@@ -219,6 +226,8 @@ static void team_change_members(struct apply *a, const Store__TeamChange *c,
 {
     if (!team_can_change(a, c))
         return;
+    if (!apply_team(a, c->team)) /* team.created precedes team.joined */
+        apply_team_put(a, c->team, row);
     for (size_t i = 0; i < c->n_joining; i++) {
         team_join(a, c->team, span_text(c->joining[i]), row);
         if (row->role[0])

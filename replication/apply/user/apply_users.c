@@ -4,6 +4,7 @@
 #include "base/util/cleanup.h"
 #include "replication/apply/applier.h"
 #include "replication/apply/apply.h"
+#include "replication/apply/apply_event.h"
 #include "replication/apply/apply_grace.h"
 #include "replication/apply/apply_object.h"
 #include "replication/apply/chat/apply_archive.h"
@@ -133,6 +134,7 @@ static void directory_create(struct apply *a, const Store__UserPut *c)
     apply_user_put(a, span_text(c->user), &row);
     directory_count(a, c->n_verifiers, c->verifiers, true);
     apply_object_user_created(a, span_text(c->user));
+    apply_event(a, "user.created", span_text(c->user), SPAN_NONE);
     apply_roster_user_created(a, span_text(c->user));
 }
 
@@ -147,6 +149,7 @@ void apply_users_restore(struct apply *a, struct span user, Store__UserRow *row)
     apply_account_person(a, user, row->person);
     apply_team_set_user_role(a, user);
     apply_object_user_created(a, user);
+    apply_event(a, "user.created", user, SPAN_NONE);
     apply_homes_user_changed(a, user);
 }
 
@@ -183,6 +186,7 @@ static void directory_replace(struct apply *a, const Store__UserPut *c, Store__U
         row->n_verifiers = c->n_verifiers;
     } else {
         row->is_disabled = c->is_disabled;
+        apply_event(a, c->is_disabled ? "user.disabled" : "user.enabled", user, SPAN_NONE);
     }
     row->credentials_index = a->index;
     apply_user_put(a, user, row);
@@ -305,6 +309,8 @@ void apply_users_account_with_id(struct apply *a, char *user,
 
     if (is_new)
         directory_create(a, &put);
+    else
+        apply_event(a, "user.changed", span_text(user), SPAN_NONE);
     if (!is_new && put.n_verifiers > 0)
         directory_replace(a, &put, row);
     put.n_verifiers = 0;

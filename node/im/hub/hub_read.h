@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Reads presentity_public_state() of many users, with one call to each worker concerned.
+ *
+ * Threads: the hub's loop. */
+#pragma once
+
+#include <stddef.h>
+
+struct im_hub;
+struct presence_state;
+
+/* Embed it, zeroed, and fill in the first part. It is borrowed until done(). */
+struct hub_read {
+    const char *const *users; /* bare JIDs; at least one */
+    size_t count;
+    struct presence_state **states; /* gets a reference for each user, unless the hub closes */
+    void (*done)(struct hub_read *read);
+
+    size_t pending; /* private */
+};
+
+void hub_read_start(struct im_hub *hub, struct hub_read *read);

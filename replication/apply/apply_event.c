@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "replication/apply/apply_event.h"
+
+#include "base/util/arena.h"
+#include "base/util/macros.h"
+#include "replication/raft/level.h"
+
+static void apply_event_add(struct apply *a, const char *name, Store__FeedRow *row)
+{
+    row->reason = UNCONST(name);
+    if (apply_has_level(a, LEVEL_NAMED_EVENTS))
+        apply_feed(a, row);
+}
+
+void apply_event(struct apply *a, const char *name, struct span subject, struct span member)
+{
+    Store__FeedRow row = STORE__FEED_ROW__INIT;
+
+    row.user = apply_text(a, subject);
+    if (member.size)
+        row.contact = apply_text(a, member);
+    apply_event_add(a, name, &row);
+}
+
+void apply_event_node(struct apply *a, const Store__NodeEventRow *event)
+{
+    Store__FeedRow row = STORE__FEED_ROW__INIT;
+
+    row.body.data =
+        arena_zeroed(a->arena, protobuf_c_message_get_packed_size(&event->base) + 1);
+    row.body.len = protobuf_c_message_pack(&event->base, row.body.data);
+    apply_event_add(a, "node.changed", &row);
+}
