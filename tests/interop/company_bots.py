@@ -30,8 +30,8 @@ def company():
 
 
 @functools.cache
-def heidi():
-    return company().client("slixmpp-debian", "heidi")
+def erin():
+    return company().client("slixmpp-debian", "erin")
 
 
 @contextlib.contextmanager
@@ -62,7 +62,7 @@ def alertmanager_posts_to_a_room():
     page, room = "integrate/webhooks.md#", "alerts@conference.example.com"
     steps, sender, you = page + "Alertmanager", f"{room}/Alertmanager (webhook)", company()["you"]
     url = re.search(r"https://\S+", company().follow(commands(steps, 1)))[0]
-    heidi().join(room)
+    erin().join(room)
     config = yaml_block(steps, 2).replace("URL", url)
     slack = config[config.index("    webhook_configs"):].replace("webhook_", "slack_").replace(
         "- url", "- title_link: ''\n        api_url")
@@ -72,11 +72,11 @@ def alertmanager_posts_to_a_room():
         with you.entered():
             wait_for("Alertmanager", lambda: listens("127.0.0.1", 9093), LIMIT_S)
         company().follow(commands(steps, 3), "you")
-        heidi().wait("message", sender, "groupchat", "[FIRING] DiskFull instance=db1")
-        heidi().wait("message", sender, "groupchat", "[FIRING:1]  (DiskFull db1)")
+        erin().wait("message", sender, "groupchat", "[FIRING] DiskFull instance=db1")
+        erin().wait("message", sender, "groupchat", "[FIRING:1]  (DiskFull db1)")
     url = re.search(r"https://\S+", company().follow(commands(page + "Replace")))[0]
     company().follow(adapted(commands(page + "Post from"), {"URL": url}), "you")
-    heidi().wait("message", sender, "groupchat", "The backup is done")
+    erin().wait("message", sender, "groupchat", "The backup is done")
 
 
 @case
@@ -86,12 +86,12 @@ def a_bot_answers():
     [(name, command)] = commands(steps, 3)
     program = re.search(r"(?s)```python\n(.*?) *```", section(steps, 2))[1]
     (company()[name].folder / "bot.py").write_text(textwrap.dedent(program))
-    heidi().join(room)
+    erin().join(room)
     with running_on(company()[name], command):
-        heidi().wait("presence", f"{room}/Pingbot", "")
+        erin().wait("presence", f"{room}/Pingbot", "")
         for address in (room, "ping@bots.example.com"):
-            heidi().send(address, "ping")
-            heidi().wait_message(address, "pong")
+            erin().send(address, "ping")
+            erin().wait_message(address, "pong")
 
 
 def start_gateway(started, node):

@@ -62,10 +62,10 @@ def it_is_an_occupant():
     gateway.send(f"<iq from='{BOT}' to='{room}' type='get' id='i'>"
                  "<query xmlns='http://jabber.org/protocol/disco#info'/></iq>")
     gateway.until("muc_membersonly")
-    gateway.send("</stream:stream>")
-    gateway.until("</stream:stream>")
-    wait_for("its absence", lambda: "remote-server-timeout" in show(
-        alice.ask("<ping xmlns='urn:xmpp:ping'/>", to=GATEWAY)))
+    gateway.send(f"<presence from='{BOT}' to='{alice.jid}'/>")
+    presence_of(alice, BOT)
+    gateway.socket.close()
+    presence_of(alice, BOT, "unavailable")
     alice.send(groupchat(alice.jid, room, "meanwhile"))
     alice.wait_message("meanwhile")
     gateway = component(nodes[2])

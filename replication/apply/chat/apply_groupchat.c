@@ -110,7 +110,8 @@ static enum refusal groupchat_send_private(struct apply *a, const struct groupch
     if (!room_privilege_may_send_private(g->right, room_privilege_of(others.rows[0]),
                                          g->room.row->config))
         return REFUSAL_NOT_ALLOWED;
-    const uint64_t peer = others.rows[0]->peer;
+    const uint64_t peer =
+        apply_component_queue_for(a, others.rows[0]->peer, others.rows[0]->address);
     if (peer && apply_has_level(a, LEVEL_PEER_ROOMS) &&
         !apply_outbox_has_space(a, peer, g->command))
         return REFUSAL_QUEUE_FULL;
