@@ -70,7 +70,8 @@ def it_is_an_occupant():
     alice.wait_message("meanwhile")
     gateway = component(nodes[2])
     gateway.until("meanwhile")
-    nodes[0].ctl("room", "affiliate", "ops", f"bot@{GATEWAY}", "outcast")
+    alice.ask(f"<query xmlns='{MUC}#admin'><item jid='bot@{GATEWAY}' affiliation='outcast'/>"
+              "</query>", "set", room)
     gateway.until("code='301'")
     alice.leave()
     gateway.socket.close()
