@@ -41,15 +41,19 @@ def a_wallboard_stays_right_across_a_failover():
             wait_for(f"the board {wanted}",
                      lambda: json.loads(output.read_text().split("\n")[-2]) == wanted, LIMIT_S)
 
-        heidi, erin = (company.client("slixmpp", name) for name in ("heidi", "erin"))
-        heidi.show("away")
-        wait_board({heidi.address: "away", erin.address: "available"})
+        ivan, erin = (company.client("slixmpp", name) for name in ("ivan", "erin"))
+        ivan.show("away")
+        wait_board({ivan.address: "away", erin.address: "available"})
         last_id = events_at(im1)[-1]["eventId"]
         im1.ctl("user", "disable", "bob")
         im1.kill()
-        heidi.show("dnd")
+        ivan.show("dnd")
         erin.close()
-        wait_board({heidi.address: "dnd"})
+        # Erin's client may have stopped while its node was down. Such a session can still be
+        # resumed, so she stays online until it ends.
+        wait_for("the end of erin's session", lambda: im2.ctl(
+            "session", "end", erin.address, "--yes", may_fail=True).returncode == 0, LIMIT_S)
+        wait_board({ivan.address: "dnd"})
 
         def missed():
             return [event["eventName"] for event in events_at(im2, "--after", last_id)]
