@@ -45,6 +45,7 @@
 #include "admin/cli/telephony/cli_sip.h"
 #include "admin/cli/telephony/cli_telephony.h"
 #include "admin/cli/users/cli_bulk.h"
+#include "admin/cli/users/cli_contact.h"
 #include "admin/cli/users/cli_contact_group.h"
 #include "admin/cli/users/cli_deleted.h"
 #include "admin/cli/users/cli_presence.h"
@@ -77,21 +78,21 @@ static void verbs_insert(struct cli_verb *all, size_t *count, const struct cli_v
 static struct cli_verb_table verbs_collect(struct arena *arena)
 {
     const struct cli_verb_table tables[] = {
-        cli_cluster_verbs,       cli_wait_verbs,       cli_backup_verbs,
-        cli_restore_verbs,       cli_node_verbs,       cli_group_verbs,
-        cli_user_verbs,          cli_migrate_verbs,    cli_team_verbs,
-        cli_contact_group_verbs, cli_deleted_verbs,    cli_announce_verbs,
-        cli_archive_verbs,       cli_session_verbs,    cli_presence_verbs,
-        cli_setting_verbs,       cli_trace_verbs,      cli_dns_verbs,
-        cli_check_verbs,         cli_room_verbs,       cli_message_verbs,
-        cli_bulk_verbs,          cli_ldap_verbs,       cli_oauth_verbs,
-        cli_peer_verbs,          cli_sip_verbs,        cli_telephony_verbs,
-        cli_access_verbs,        cli_config_verbs,     cli_completion_verbs,
-        cli_sso_verbs,           cli_federation_verbs, cli_push_verbs,
-        cli_calendar_verbs,      cli_ils_verbs,        cli_pws_verbs,
-        cli_restored_verbs,      cli_schedule_verbs,   cli_diag_verbs,
-        cli_setup_verbs,         cli_compliance_verbs, cli_clock_verbs,
-        cli_authority_verbs,     cli_recommend_verbs};
+        cli_cluster_verbs,    cli_wait_verbs,          cli_backup_verbs,
+        cli_restore_verbs,    cli_node_verbs,          cli_group_verbs,
+        cli_user_verbs,       cli_migrate_verbs,       cli_team_verbs,
+        cli_contact_verbs,    cli_contact_group_verbs, cli_deleted_verbs,
+        cli_announce_verbs,   cli_archive_verbs,       cli_session_verbs,
+        cli_presence_verbs,   cli_setting_verbs,       cli_trace_verbs,
+        cli_dns_verbs,        cli_check_verbs,         cli_room_verbs,
+        cli_message_verbs,    cli_bulk_verbs,          cli_ldap_verbs,
+        cli_oauth_verbs,      cli_peer_verbs,          cli_sip_verbs,
+        cli_telephony_verbs,  cli_access_verbs,        cli_config_verbs,
+        cli_completion_verbs, cli_sso_verbs,           cli_federation_verbs,
+        cli_push_verbs,       cli_calendar_verbs,      cli_ils_verbs,
+        cli_pws_verbs,        cli_restored_verbs,      cli_schedule_verbs,
+        cli_diag_verbs,       cli_setup_verbs,         cli_compliance_verbs,
+        cli_clock_verbs,      cli_authority_verbs,     cli_recommend_verbs};
     const size_t table_count = COUNT_OF(tables);
     size_t max = 0, count = 0;
 

@@ -8,7 +8,10 @@
 #include "presenced/admin/v1/admin.rpc.h"
 #include "replication/raft/command.h"
 #include "replication/read/read.h"
+#include "replication/read/read_roster.h"
 #include "replication/replica.h"
+
+enum { ROSTER_GROUPS_MAX = 16, ROSTER_GROUP_SIZE_MAX = 255 };
 
 /* ---- Link ----------------------------------------------------------------------------- */
 
@@ -27,11 +30,71 @@ static const struct roster_step {
 struct roster_link {
     const char *user, *contact;
     uint32_t items_max;
-    size_t step;
+    char **groups;
+    size_t group_count, step;
     bool is_remote; /* the contact's side is handled by its own cluster */
 };
 
 static void roster_link_next(struct rpc_call *call);
+
+/* result: NULL if no command was needed. */
+static void roster_changed(struct rpc_call *call, const Store__Result *result)
+{
+    const struct roster_link *link = call->user;
+    Admin__LinkRosterResponse answer = ADMIN__LINK_ROSTER_RESPONSE__INIT;
+    answer.user = UNCONST(link->user);
+    answer.contact = UNCONST(link->contact);
+    if (!result || result->outcome == STORE__RESULT__OUTCOME__DONE)
+        rpc_call_finish(call, &answer.base);
+    else
+        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "presencectl user roster USER",
+                      "the contact list is full, or has changed meanwhile");
+}
+
+static void roster_set_groups(struct rpc_call *call)
+{
+    const struct roster_link *link = call->user;
+    Store__RosterSet set = STORE__ROSTER_SET__INIT;
+    READ_OWNED Store__RosterRow *row = NULL;
+    if (read_roster_stored_item(services_context_view(call), span_text(link->user),
+                                span_text(link->contact), &row) == 1)
+        set.name = row->name;
+    set.user = UNCONST(link->user);
+    set.contact = UNCONST(link->contact);
+    set.groups = link->groups;
+    set.n_groups = link->group_count;
+    set.items_max = link->items_max;
+    services_propose(call, STORE_COMMAND(ROSTER_SET, roster_set, &set), roster_changed);
+}
+
+/* On error, fails the call. */
+static bool roster_accepts_groups(struct rpc_call *call, char **groups, size_t count)
+{
+    bool is_good = count <= ROSTER_GROUPS_MAX;
+    for (size_t i = 0; is_good && i < count; i++) {
+        is_good = groups[i][0] && strlen(groups[i]) <= ROSTER_GROUP_SIZE_MAX;
+        for (const char *c = groups[i]; *c; c++)
+            is_good = is_good && (unsigned char)*c >= ' ';
+        for (size_t k = 0; k < i; k++)
+            is_good = is_good && strcmp(groups[i], groups[k]) != 0;
+    }
+    if (!is_good)
+        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL,
+                      "a contact has at most %d different groups, "
+                      "each of 1 to %d bytes without control characters",
+                      ROSTER_GROUPS_MAX, ROSTER_GROUP_SIZE_MAX);
+    return is_good;
+}
+
+static struct roster_link *roster_link_new(struct rpc_call *call, struct roster_link value)
+{
+    struct roster_link *link = call->user = arena_zeroed(&call->arena, sizeof(*link));
+    struct cluster_settings settings;
+    cluster_settings_get(&settings, services_context_view(call));
+    *link = value;
+    link->items_max = settings.roster_max;
+    return link;
+}
 
 static void roster_linked(struct rpc_call *call, const Store__Result *result)
 {
@@ -47,10 +110,10 @@ static void roster_linked(struct rpc_call *call, const Store__Result *result)
         roster_link_next(call);
         return;
     }
-    Admin__LinkRosterResponse answer = ADMIN__LINK_ROSTER_RESPONSE__INIT;
-    answer.user = (char *)link->user;
-    answer.contact = (char *)link->contact;
-    rpc_call_finish(call, &answer.base);
+    if (link->group_count > 0)
+        roster_set_groups(call);
+    else
+        roster_changed(call, NULL);
 }
 
 static void roster_link_next(struct rpc_call *call)
@@ -74,22 +137,79 @@ static void admin_roster_link(struct rpc_call *call, const Admin__LinkRosterRequ
     if (!user)
         return;
     const char *contact = directory_account_colleague(call, request->contact);
-    if (!contact)
+    if (!contact || !roster_accepts_groups(call, request->groups, request->n_groups))
         return;
     if (span_is(span_text(user), contact)) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, "name two users",
                       "a user cannot be their own contact");
         return;
     }
-    struct cluster_settings settings;
-    cluster_settings_get(&settings, replica_view(services_context_of(call)->replica));
-    struct roster_link *link = arena_zeroed(&call->arena, sizeof(*link));
-    link->user = user;
-    link->contact = contact;
-    link->is_remote = directory_account_elsewhere(call, contact)[0] != '\0';
-    link->items_max = settings.roster_max;
-    call->user = link;
+    (void)roster_link_new(
+        call, (struct roster_link){.user = user,
+                                   .contact = contact,
+                                   .groups = request->groups,
+                                   .group_count = request->n_groups,
+                                   .is_remote =
+                                       directory_account_elsewhere(call, contact)[0] != '\0'});
     roster_link_next(call);
+}
+
+/* ---- One contact ------------------------------------------------------------------------ */
+
+static bool roster_lists(struct rpc_call *call, const char *user, const char *contact)
+{
+    READ_OWNED Store__RosterRow *row = NULL;
+    return contact[0] &&
+           read_roster_item(services_context_view(call), span_text(user), span_text(contact),
+                            &row) == 1 &&
+           row->is_listed;
+}
+
+/* On error, fails the call and returns NULL. */
+static struct roster_link *roster_find(struct rpc_call *call, const char *name,
+                                       const char *contact)
+{
+    const char *user = directory_account_existing(call, name);
+    if (user && !roster_lists(call, user, contact))
+        contact = directory_account_colleague(call, contact);
+    if (!user || !contact)
+        return NULL;
+    if (roster_lists(call, user, contact))
+        return roster_link_new(call, (struct roster_link){.user = user, .contact = contact});
+    rpc_call_fail(call, RPC_STATUS_NOT_FOUND, "presencectl user roster USER",
+                  "%s is no contact of %s", contact, user);
+    return NULL;
+}
+
+static void admin_roster_remove(struct rpc_call *call,
+                                const Admin__RemoveContactRequest *request)
+{
+    const struct roster_link *link = roster_find(call, request->user, request->contact);
+    Store__RosterRemove remove = STORE__ROSTER_REMOVE__INIT;
+    Store__RosterRow supplied = STORE__ROSTER_ROW__INIT;
+    if (!link)
+        return;
+    (void)read_roster_supplied(services_context_view(call), span_text(link->user),
+                               span_text(link->contact), &call->arena, &supplied);
+    remove.user = UNCONST(link->user);
+    remove.contact = UNCONST(link->contact);
+    if (supplied.is_listed)
+        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,
+                      "presencectl contact-group list --user USER",
+                      "%s is in the list through a contact group", link->contact);
+    else
+        services_propose(call, STORE_COMMAND(ROSTER_REMOVE, roster_remove, &remove),
+                         roster_changed);
+}
+
+static void admin_roster_move(struct rpc_call *call, const Admin__MoveContactRequest *request)
+{
+    struct roster_link *link = roster_find(call, request->user, request->contact);
+    if (!link || !roster_accepts_groups(call, request->groups, request->n_groups))
+        return;
+    link->groups = request->groups;
+    link->group_count = request->n_groups;
+    roster_set_groups(call);
 }
 
 /* ---- List ----------------------------------------------------------------------------- */
@@ -158,6 +278,8 @@ static void admin_roster_list(struct rpc_call *call, const Admin__ListRosterRequ
 static const struct rpc_method admin_roster_methods[] = {
     ADMIN_METHOD(RosterService_Link, OPERATOR, admin_roster_link),
     ADMIN_METHOD(RosterService_List, HELPDESK, admin_roster_list),
+    ADMIN_METHOD(RosterService_RemoveContact, OPERATOR, admin_roster_remove),
+    ADMIN_METHOD(RosterService_MoveContact, OPERATOR, admin_roster_move),
 };
 
 const struct services_module admin_roster_module = {SERVICES_METHODS(admin_roster_methods)};

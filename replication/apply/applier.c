@@ -44,6 +44,7 @@
 #include "replication/apply/user/apply_member_rows.h"
 #include "replication/apply/user/apply_policy.h"
 #include "replication/apply/user/apply_roster.h"
+#include "replication/apply/user/apply_team.h"
 #include "replication/apply/user/apply_token.h"
 #include "replication/apply/user/apply_upload.h"
 #include "replication/apply/user/apply_users.h"
@@ -273,6 +274,8 @@ static void applier_dispatch_contact_group(struct apply *a, const Store__Contact
 {
     if (c->migrated_user[0])
         apply_member_rows_migrate(a, span_text(c->migrated_user));
+    else if (c->team[0])
+        apply_team_share(a, c);
     else
         apply_contact_group_change(a, c);
 }

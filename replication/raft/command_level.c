@@ -109,6 +109,8 @@ static const struct command_level_rule level_rules[] = {
     {STORE__COMMAND__BODY_TIME_REPAIR, &store__command__descriptor, "time_repair", 3},
     {STORE__COMMAND__BODY_GRACE_MARK, &store__command__descriptor, "grace_mark", 4},
     {STORE__COMMAND__BODY_GRACE_END, &store__command__descriptor, "grace_end", 4},
+    {STORE__COMMAND__BODY_CONTACT_GROUP_CHANGE, &store__contact_group_change__descriptor,
+     "team", 4},
     {STORE__COMMAND__BODY_ARCHIVE_TRIM, &store__archive_trim__descriptor, "is_final", 4},
     {STORE__COMMAND__BODY_REMOVAL_CHANGE, &store__command__descriptor, "removal_change", 4},
     {STORE__COMMAND__BODY_ARCHIVE_PURGE, &store__command__descriptor, "archive_purge", 4},

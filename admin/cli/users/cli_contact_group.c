@@ -12,7 +12,13 @@ static const struct cli_flag cli_contact_group_list_flags[] = {
 };
 
 static const struct cli_flag cli_contact_group_flags[] = {
-    {"directory", "NAME", "The LDAP directory, if several have a group of that name.", NULL},
+    {"directory", "NAME",
+     "The LDAP directory, if several have a group of that name; - for a team.", NULL},
+    {0},
+};
+
+static const struct cli_flag cli_contact_group_add_flags[] = {
+    {"open", .help = "Any user may add the group, and see its members' presence."},
     {0},
 };
 
@@ -51,6 +57,20 @@ static int cli_contact_group_list(struct cli_command *command)
         &(struct cli_pages){CLI_PAGES_METHOD(ContactGroupService_List, &request),
                             .name = "groups", .headers = headers,
                             .header_count = COUNT_OF(headers), .add_rows = group_rows});
+}
+
+static int cli_contact_group_add(struct cli_command *command)
+{
+    Admin__AddTeamContactGroupRequest request = ADMIN__ADD_TEAM_CONTACT_GROUP_REQUEST__INIT;
+    request.team = UNCONST(command->args[0]);
+    request.is_open = cli_command_flag(command, "open") != NULL;
+    int exit_code = CLI_EXIT_OK;
+    CLEANUP(cli_command_release)
+    Admin__ContactGroup *group =
+        CLI_CALL(command, ContactGroupService_AddTeam, &request, &exit_code);
+    if (group && !cli_command_print(command, group))
+        cli_output_line("the team %s is in the contact lists of its users", group->name);
+    return exit_code;
 }
 
 static int group_assign(struct cli_command *command, bool is_removed)
@@ -99,8 +119,10 @@ static int cli_contact_group_remove(struct cli_command *command)
 
 static const struct cli_verb contact_group_verbs[] = {
     {"contact-group", "list", "[--search TEXT] [--user USER]",
-     "List the LDAP groups that can be in contact lists.", 0, 0, 0,
-     .run = cli_contact_group_list, .flags = cli_contact_group_list_flags},
+     "List the groups that can be in contact lists.", 0, 0, 0, .run = cli_contact_group_list,
+     .flags = cli_contact_group_list_flags},
+    {"contact-group", "add", "TEAM [--open]", "Put a team into the contact lists of its users.",
+     0, 1, 1, .run = cli_contact_group_add, .flags = cli_contact_group_add_flags},
     {"contact-group", "assign", "GROUP USER [--directory NAME]",
      "Add a group to a user's contact list.", 0, 2, 2, .run = cli_contact_group_assign,
      .flags = cli_contact_group_flags},

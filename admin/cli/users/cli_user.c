@@ -10,6 +10,7 @@
 #include "admin/cli/core/cli_object_options.h"
 #include "admin/cli/core/cli_pages.h"
 #include "admin/cli/import/cli_import.h"
+#include "admin/cli/users/cli_contact.h"
 #include "admin/cli/users/cli_person.h"
 #include "admin/cli/users/cli_xep0227.h"
 #include "base/util/cleanup.h"
@@ -82,7 +83,12 @@ static int cli_user_add(struct cli_command *command)
     if (strchr(command->args[0], '@') && !cli_command_flag(command, "entry") &&
         !cli_command_flag(command, "address") && command->given_count < CLI_GIVEN_MAX)
         command->given[command->given_count++] = (struct cli_given){address, command->args[0]};
-    return cli_object_add(command);
+    const int exit_code = cli_object_add(command);
+    if (exit_code == CLI_EXIT_OK && !has_password &&
+        !cli_command_flag(command, "password-file") && command->format == CLI_TABLE)
+        cli_output_line("without a password the user can log in only by token or single "
+                        "sign-on; see presencectl user passwd");
+    return exit_code;
 }
 
 static int cli_user_passwd(struct cli_command *command)
@@ -242,23 +248,6 @@ static int cli_user_remove(struct cli_command *command)
     return CLI_EXIT_OK;
 }
 
-static int cli_user_link(struct cli_command *command)
-{
-    Admin__LinkRosterRequest request = ADMIN__LINK_ROSTER_REQUEST__INIT;
-    request.user = (char *)command->args[0];
-    request.contact = (char *)command->args[1];
-    int exit_code = CLI_EXIT_OK;
-    CLEANUP(cli_command_release)
-    Admin__LinkRosterResponse *answer =
-        CLI_CALL(command, RosterService_Link, &request, &exit_code);
-    if (!answer || cli_command_print(command, answer))
-        return exit_code;
-    (void)printf("%s and %s are contacts of each other\n",
-                 answer->user[0] ? answer->user : command->args[0],
-                 answer->contact[0] ? answer->contact : command->args[1]);
-    return CLI_EXIT_OK;
-}
-
 /* ---- disable, enable, role ------------------------------------------------------------ */
 
 /* Calls a method that returns the user, and prints the sentence on success. */
@@ -370,7 +359,7 @@ static const struct cli_verb user_verbs[] = {
      "Remove a user and the user's data; colleagues keep their history.", CLI_OPTION_YES, 1, 1,
      .run = cli_user_remove, .flags = cli_user_remove_flags},
     {"user", "link", "USER CONTACT", "Subscribe two users to each other's presence.", 0, 2, 2,
-     .run = cli_user_link},
+     .run = cli_contact_add},
     {"user", "disable", "USER", "Block a user's logins; the data is kept.", 0, 1, 1,
      .run = cli_user_disable},
     {"user", "enable", "USER", "Enable a disabled user.", 0, 1, 1, .run = cli_user_enable},

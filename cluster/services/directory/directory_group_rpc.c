@@ -109,7 +109,8 @@ static bool group_match(uint64_t id, const Store__ContactGroupRow *row, void *ar
     if ((row->member_count > 0 || target->count == 0) &&
         strcmp(row->options->name, target->name) == 0 &&
         (!target->directory[0] ||
-         strcasecmp(row->options->directory, target->directory) == 0)) {
+         strcasecmp(row->options->directory[0] ? row->options->directory : "-",
+                    target->directory) == 0)) {
         target->id = id;
         target->group = group_make(target->arena, row);
         target->count += row->member_count > 0;
@@ -158,7 +159,9 @@ static void group_assigned(struct rpc_call *call, const Store__Result *result)
                       "the user has not added this group");
     } else if (result->outcome != STORE__RESULT__OUTCOME__DONE) {
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,
-                      "presencectl ldap update NAME --enterprise-groups, and a sync",
+                      target->group->directory[0]
+                          ? "presencectl ldap update NAME --enterprise-groups, and a sync"
+                          : "presencectl contact-group add TEAM --open",
                       "only members can add this group");
     } else {
         if (read_contact_group(services_context_view(call), target->id, &row) == 1)
@@ -213,10 +216,58 @@ static void directory_group_rpc_remove(struct rpc_call *call,
         group_remove_next(call, NULL);
 }
 
+/* ---- AddTeam ---------------------------------------------------------------------------- */
+
+static void group_team_added(struct rpc_call *call, const Store__Result *result)
+{
+    READ_OWNED Store__ContactGroupRow *row = NULL;
+    if (refusal_of(result) == REFUSAL_OVER_QUOTA)
+        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, NULL,
+                      "the team has more than %d users", READ_CONTACT_GROUP_STEP_MAX);
+    else if (read_contact_group(services_context_view(call), result->number, &row) != 1)
+        rpc_call_fail(call, RPC_STATUS_NOT_FOUND, "presencectl team list",
+                      "there is no such team");
+    else
+        rpc_call_finish(call, &group_make(&call->arena, row)->base);
+}
+
+static bool group_find_synced(uint64_t id, const Store__ContactGroupRow *row, void *arg)
+{
+    struct group_target *target = arg;
+    (void)id;
+    target->count += row->member_count > 0 && row->options->directory[0] &&
+                     strcmp(row->options->name, target->name) == 0;
+    return strcasecmp(row->options->name, target->name) == 0;
+}
+
+static void directory_group_rpc_add_team(struct rpc_call *call,
+                                         const Admin__AddTeamContactGroupRequest *request)
+{
+    Store__ContactGroupChange change = STORE__CONTACT_GROUP_CHANGE__INIT;
+    Store__ContactGroupOptions options = STORE__CONTACT_GROUP_OPTIONS__INIT;
+    struct group_target synced = {.name = request->team};
+    options.is_open = request->is_open;
+    change.options = &options;
+    change.team = request->team;
+    (void)read_contact_group_search(services_context_view(call), span_text(request->team),
+                                    group_find_synced, &synced);
+    if (!request->team[0] || strcmp(request->team, "Contacts") == 0)
+        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, "presencectl team list",
+                      "a team is needed, and its name cannot be Contacts");
+    else if (synced.count > 0)
+        rpc_call_fail(call, RPC_STATUS_ALREADY_EXISTS, GROUP_LIST_COMMAND,
+                      "an LDAP group of that name is a contact group already");
+    else
+        services_propose(call,
+                         STORE_COMMAND(CONTACT_GROUP_CHANGE, contact_group_change, &change),
+                         group_team_added);
+}
+
 /* ---- The module -------------------------------------------------------------------------- */
 
 static const struct rpc_method directory_group_rpc_methods[] = {
     ADMIN_METHOD(ContactGroupService_List, VIEWER, directory_group_rpc_list),
+    ADMIN_METHOD(ContactGroupService_AddTeam, ADMIN, directory_group_rpc_add_team),
     ADMIN_METHOD(ContactGroupService_Assign, OPERATOR, directory_group_rpc_assign),
     ADMIN_METHOD(ContactGroupService_Remove, ADMIN, directory_group_rpc_remove),
 };

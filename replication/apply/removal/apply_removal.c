@@ -10,6 +10,7 @@
 #include "replication/apply/removal/removal_restore.h"
 #include "replication/apply/removal/removal_table.h"
 #include "replication/apply/user/apply_address.h"
+#include "replication/apply/user/apply_contact_group.h"
 #include "replication/apply/user/apply_policy.h"
 #include "replication/apply/user/apply_purge.h"
 #include "replication/apply/user/apply_team.h"
@@ -29,6 +30,8 @@ static void removal_discard(struct apply *a, const Store__RemovalRow *row)
     const Store__TeamRow *team = row->team ? apply_team(a, row->subject->name) : NULL;
     if (team && team->removal == row->id) /* the removal was interrupted, so the team goes on */
         removal_table_follow_team(a, row->subject->name, row->id, row->subject->name);
+    else if (row->team)
+        apply_contact_group_discard(a, row->team);
     removal_table_delete(a, row);
 }
 

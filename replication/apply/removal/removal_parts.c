@@ -11,6 +11,7 @@
 #include "replication/apply/user/apply_pubsub.h"
 #include "replication/apply/user/apply_roster.h"
 #include "replication/apply/user/roster_side.h"
+#include "replication/read/read_contact_group.h"
 
 static char *parts_find_user(struct apply *a, const Store__RemovalSubject *user)
 {
@@ -135,7 +136,10 @@ static void part_group_member(struct apply *a, const struct part *p)
     change.id = p->saved->number;
     change.joining = (Store__ContactGroupMember *[]){&member};
     change.n_joining = 1;
-    apply_contact_group_change(a, &change);
+    READ_OWNED Store__ContactGroupRow *group = NULL;
+    if (apply_checked(a, read_contact_group(a->view, change.id, &group)) == 1 &&
+        group->options->directory[0]) /* a team's group follows the team */
+        apply_contact_group_change(a, &change);
 }
 
 static void part_group_watcher(struct apply *a, const struct part *p)

@@ -151,6 +151,7 @@ static bool restore_team(struct apply *a, const Store__RemovalRow *row, char *na
         return false;
     team->removal = 0;
     team->is_restored = true;
+    team->contact_group = team->contact_group ? team->contact_group : saved->contact_group;
     apply_team_put(a, name, team);
     removal_table_follow_team(a, row->subject->name, row->id, name);
 

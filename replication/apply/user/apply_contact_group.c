@@ -320,6 +320,46 @@ void apply_contact_group_change(struct apply *a, const Store__ContactGroupChange
     group_save(&g);
 }
 
+/* ---- A team's group --------------------------------------------------------------------- */
+
+void apply_contact_group_follow(struct apply *a, const char *team, const Store__TeamRow *row,
+                                char *const *users, size_t count)
+{
+    struct group g = row->contact_group ? group_load(a, row->contact_group) : (struct group){0};
+
+    if (!g.row)
+        return;
+    Store__ContactGroupOptions options = *g.row->options;
+    options.is_shared = options.has_presence = row->user_count <= READ_CONTACT_GROUP_STEP_MAX &&
+                                               g.row->member_count <= GROUP_PRESENCE_MAX;
+    group_set_options(&g, &options);
+    if (strcmp(options.name, team) != 0)
+        group_rename(&g, apply_text(a, span_text(team)));
+    for (size_t i = 0; i < count; i++) {
+        const struct span user = span_text(users[i]);
+        Store__UserContactGroupsRow *groups = group_of_user(a, user);
+        const bool has_room = groups->n_member_of < READ_CONTACT_GROUP_MEMBER_OF_MAX ||
+                              read_contact_group_is_member(groups, g.id);
+        keyspace_mention(&a->key, a->group, span_text(team), KEYSPACE_MENTION_TEAM, user);
+        group_place(&g, user, groups, has_room && apply_has(a, KEYSPACE_MENTIONS),
+                    read_contact_group_is_watcher(groups, g.id));
+    }
+    group_save(&g);
+}
+
+void apply_contact_group_discard(struct apply *a, const Store__TeamRow *row)
+{
+    const bool had_more = a->result->has_more;
+
+    while (row->contact_group && a->rc == 0) {
+        struct group g = group_load(a, row->contact_group);
+        if (!g.row || g.row->member_count > 0)
+            break;
+        group_remove_step(&g);
+    }
+    a->result->has_more = had_more;
+}
+
 /* ---- A user's contact list -------------------------------------------------------------- */
 
 /* A watcher's subscriptions show only in the rosters of the members who list the watcher. Gives

@@ -28,3 +28,11 @@ void apply_contact_group_forget(struct apply *a, struct span user);
 void apply_contact_group_rename(struct apply *a, struct span from, struct span to);
 /* The directory has a new name for the user: the viewers of the user's groups get a push. */
 void apply_contact_group_name_changed(struct apply *a, struct span user);
+
+/* Gives a team's contact group, if it has one, the team's name, and the users' memberships in
+ * the team. Above READ_CONTACT_GROUP_STEP_MAX users, the group is not shared and has no
+ * presence. */
+void apply_contact_group_follow(struct apply *a, const char *team, const Store__TeamRow *row,
+                                char *const *users, size_t count);
+/* Deletes the empty group of a team that is gone for good. */
+void apply_contact_group_discard(struct apply *a, const Store__TeamRow *row);

@@ -10,8 +10,10 @@
 #include "replication/apply/compliance/apply_holds.h"
 #include "replication/apply/removal/removal_save.h"
 #include "replication/apply/removal/removal_table.h"
+#include "replication/apply/user/apply_contact_group.h"
 #include "replication/apply/user/apply_policy.h"
 #include "replication/raft/level.h"
+#include "replication/read/read_contact_group.h"
 
 enum { TEAM_USERS_MAX = 1000 }; /* users per change, which takes a few milliseconds */
 
@@ -174,6 +176,44 @@ static struct apply_list team_members(struct apply *a, const char *team, size_t 
     return users;
 }
 
+static void team_update_group(struct apply *a, const char *team, const Store__TeamRow *row,
+                              struct apply_list users)
+{
+    if (!row->contact_group)
+        return;
+    char **names = arena_zeroed(a->arena, (users.count + 1) * sizeof(*names));
+    for (size_t i = 0; i < users.count; i++)
+        names[i] = apply_text(a, users.rows[i].key);
+    apply_contact_group_follow(a, team, row, names, users.count);
+}
+
+void apply_team_share(struct apply *a, const Store__ContactGroupChange *c)
+{
+    Store__ContactGroupChange change = STORE__CONTACT_GROUP_CHANGE__INIT;
+    Store__ContactGroupOptions options = STORE__CONTACT_GROUP_OPTIONS__INIT;
+    READ_OWNED Store__ContactGroupRow *group = NULL;
+    Store__TeamRow *row = apply_team(a, c->team);
+
+    if (!row || !c->options) {
+        apply_outcome(a, STORE__RESULT__OUTCOME__NOT_FOUND);
+        return;
+    }
+    if (row->user_count > READ_CONTACT_GROUP_STEP_MAX) {
+        apply_refuse(a, REFUSAL_OVER_QUOTA);
+        return;
+    }
+    if (apply_checked(a, read_contact_group(a->view, row->contact_group, &group)) != 1)
+        row->contact_group = a->index;
+    options.name = c->team;
+    options.is_shared = options.has_presence = true;
+    options.is_open = c->options->is_open || (group && group->options->is_open);
+    change.options = &options;
+    change.id = a->result->number = row->contact_group;
+    apply_contact_group_change(a, &change);
+    apply_team_put(a, c->team, row);
+    team_update_group(a, c->team, row, team_members(a, c->team, READ_CONTACT_GROUP_STEP_MAX));
+}
+
 /* Ends a step that has taken this many members out of a team, and deletes it after the last.
  * The requester repeats the command while has_more is set. */
 static void team_end_step(struct apply *a, const char *team, const Store__TeamRow *row,
@@ -184,6 +224,8 @@ static void team_end_step(struct apply *a, const char *team, const Store__TeamRo
         apply_team_put(a, team, row);
         return;
     }
+    if (!row->removal)
+        apply_contact_group_discard(a, row);
     apply_holds_changed(a, row->archive, NULL, false);
     keyspace_team(&a->key, a->group, span_text(team));
     apply_delete(a, KEYSPACE_CLUSTER);
@@ -218,6 +260,7 @@ static void team_remove(struct apply *a, const char *team, Store__TeamRow *row)
         removal_table_follow_team(a, team, a->index, "");
     for (size_t i = 0; i < users.count; i++)
         team_leave(a, team, users.rows[i].key, row);
+    team_update_group(a, team, row, users);
     team_end_step(a, team, row, users.count);
 }
 
@@ -235,6 +278,8 @@ static void team_change_members(struct apply *a, const Store__TeamChange *c,
     }
     for (size_t i = 0; i < c->n_leaving; i++)
         team_leave(a, c->team, span_text(c->leaving[i]), row);
+    apply_contact_group_follow(a, c->team, row, c->leaving, c->n_leaving);
+    apply_contact_group_follow(a, c->team, row, c->joining, c->n_joining);
     apply_team_put(a, c->team, row);
 }
 
@@ -314,6 +359,7 @@ static Store__TeamRow *team_merge_target(struct apply *a, const Store__TeamChang
         store__team_row__init(target);
         target->archive = row->archive;
         target->role = row->role;
+        target->contact_group = row->contact_group;
     }
     for (size_t i = 0; i < row->n_links; i++)
         if (!team_link(a, target, row->links[i]))
@@ -341,6 +387,10 @@ static void team_merge(struct apply *a, const Store__TeamChange *c, Store__TeamR
             apply_team_set_user_role(a, user);
     }
     apply_team_put(a, c->merged_into, target);
+    if (row->contact_group == target->contact_group)
+        row->contact_group = 0;
+    team_update_group(a, c->team, row, users);
+    team_update_group(a, c->merged_into, target, users);
     row->n_links = 0;
     row->merged_into = c->merged_into;
     removal_table_follow_team(a, c->team, a->index, c->merged_into);

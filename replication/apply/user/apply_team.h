@@ -33,3 +33,6 @@ void apply_team_set_user_role(struct apply *a, struct span user);
 
 /* Removes a deleted user from all teams. */
 void apply_team_forget(struct apply *a, struct span user);
+
+/* A ContactGroupChange with `team`. */
+void apply_team_share(struct apply *a, const Store__ContactGroupChange *c);

@@ -21,7 +21,16 @@ export function ContactGroups() {
     <Section
       title={t("Contact groups")}
       command="contact-group list"
-      tools={<Search name={t("Name")} search={setSearch} />}
+      tools={
+        <>
+          <Search name={t("Name")} search={setSearch} />
+          <Action
+            id="ContactGroupService_AddTeam"
+            name={t("Add a team")}
+            ask={{ team: { "x-required": true } }}
+          />
+        </>
+      }
     >
       <ListTable
         id="ContactGroupService_List"
