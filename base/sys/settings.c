@@ -183,6 +183,8 @@ static int setting_parse_number(const struct settings_key *key, struct span text
 {
     switch (key->type) {
     case SETTINGS_TYPE_U32:
+        if (strstr(key->name, "days") && text.size > 1 && text.ptr[text.size - 1] == 'd')
+            text.size--;
         return setting_parse_u32(text, ret_number, why);
     case SETTINGS_TYPE_BOOL:
         return setting_parse_bool(text, ret_number, why);

@@ -364,6 +364,9 @@ def bash_completes_commands_and_options():
         ("--node x config di", "diff"),
         ("ldap add corp --bind-d", "--bind-dn"),
         ("user list -o y", "yaml"),
+        ("user role zoe h", "helpdesk"),
+        ("check ld", "ldap"),
+        ("room update desk --listed f", "false"),
     ):
         completed = subprocess.check_output(
             [

@@ -93,12 +93,11 @@ def help_and_version():
 
 
 @case
-def help_fits_a_screen_and_leads_to_every_verb():
+def help_describes_each_noun_and_leads_to_every_verb():
     short = run("--help", code=OK).stdout
     expect(run(code=OK).stdout == short, "no arguments: not the help")
-    expect(len(short.splitlines()) < 24 and max(map(len, short.splitlines())) <= 80, short)
-    expect("  Other  " not in short, "a noun has no topic in cli_help.c:", short)
-    topics = [word for line in short.split("\n\n")[1].splitlines() for word in line[16:].split()]
+    expect(max(map(len, short.splitlines())) <= 80, short)
+    topics = re.findall(r"(?m)^  (\S+) +\S", short.split("\n\n")[1])
     rows = re.findall(r"^  ([a-z][a-z-]*) (.*)", run("--help-all").stdout, re.M)
     expect(sorted(topics) == sorted({noun for noun, _ in rows}), topics)
     for noun in topics:

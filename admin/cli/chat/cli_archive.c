@@ -53,7 +53,7 @@ static int cli_archive_purge(struct cli_command *command)
     if (command->before) {
         char *end = NULL;
         const unsigned long days = strtoul(command->before, &end, 10);
-        if (days == 0 || days > 36500 || *end != '\0') {
+        if (days == 0 || days > 36500 || (*end != '\0' && strcmp(end, "d") != 0)) {
             cli_output_error(NULL, "--before takes a number of days");
             return CLI_EXIT_USAGE;
         }

@@ -131,16 +131,31 @@ static bool cli_apply_step(struct cli_apply *a, struct cli_apply_step *step)
     return step->is_done;
 }
 
+static int cli_apply_sync_silently(struct cli_command *command,
+                                   const Admin__LdapSyncRequest *request)
+{
+    int exit_code = CLI_EXIT_OK;
+    CLEANUP(cli_command_release)
+    Admin__Job *queued = CLI_CALL(command, LdapService_Sync, request, &exit_code);
+    CLEANUP(cli_command_release)
+    Admin__Job *job = queued ? cli_job_await(command, queued->name, &exit_code) : NULL;
+    if (!job || (strcmp(job->state, "succeeded") == 0 && job->failed == 0))
+        return exit_code;
+    cli_output_error("presencectl job show", "the sync %s has errors", job->name);
+    return CLI_EXIT_REFUSED;
+}
+
 static void cli_apply_sync(struct cli_apply *a, struct cli_apply_step *step)
 {
     Admin__LdapSyncRequest request = ADMIN__LDAP_SYNC_REQUEST__INIT;
     request.name = step->item->name;
     step->needs_sync = false;
     cli_change_report(&a->change, "  sync ldap %s", request.name);
-    const int exit_code =
-        a->change.is_dry
-            ? CLI_EXIT_OK
-            : cli_job_submit(a->change.command, CLI_REQUEST(LdapService_Sync, &request));
+    int exit_code = CLI_EXIT_OK;
+    if (!a->change.is_dry)
+        exit_code = a->change.lines ? cli_apply_sync_silently(a->change.command, &request)
+                                    : cli_job_submit(a->change.command,
+                                                     CLI_REQUEST(LdapService_Sync, &request));
     a->sync_exit = exit_code ? exit_code : a->sync_exit;
 }
 
@@ -191,7 +206,7 @@ static int cli_apply_initialise(struct cli_change *c, const char *domain)
     }
     c->is_empty = !status->is_initialised && c->is_dry;
     c->loss.node = status->node_name;
-    if (!c->is_quiet)
+    if (!c->is_quiet && !c->lines)
         (void)printf("%s:\n", status->node_name);
     if (status->is_initialised)
         return CLI_EXIT_OK;
@@ -284,6 +299,8 @@ int cli_apply_run(struct cli_command *command)
     int exit_code = cli_apply_load(a.file, &arena, &clusters);
     if (exit_code != CLI_EXIT_OK)
         return exit_code;
+    if (command->format == CLI_JSON || command->format == CLI_YAML)
+        a.change.lines = json_array();
     const char *slash = strrchr(a.file, '/');
     a.change.folder =
         slash ? arena_text(&arena, span_of(a.file, (size_t)(slash - a.file) + 1)) : "./";
@@ -295,7 +312,11 @@ int cli_apply_run(struct cli_command *command)
         a.change.is_dry = a.change.is_quiet = false;
         exit_code = cli_apply_all(&a, command, clusters);
     }
-    if (exit_code == CLI_EXIT_OK || !a.change.is_dry)
+    if (a.change.lines)
+        cli_output_json(json_pack("{s:o,s:b}", "changes", a.change.lines, "isComplete",
+                                  exit_code == CLI_EXIT_OK),
+                        command->format);
+    else if (exit_code == CLI_EXIT_OK || !a.change.is_dry)
         (void)printf("%zu change%s %s\n", a.change.count, a.change.count == 1 ? "" : "s",
                      is_diff ? "to make" : "made");
     cli_client_reply_done(&a.change.reply);

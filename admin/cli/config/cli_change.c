@@ -23,9 +23,13 @@ void cli_change_report(struct cli_change *c, const char *format, ...)
     if (c->is_quiet)
         return;
     va_start(arguments, format);
-    (void)vprintf(format, arguments);
+    if (c->lines)
+        (void)json_array_append_new(c->lines,
+                                    json_pack("{s:s,s:o?}", "node", c->loss.node, "change",
+                                              json_vsprintf(format, arguments)));
+    else if (vprintf(format, arguments) >= 0)
+        (void)putchar('\n');
     va_end(arguments);
-    (void)putchar('\n');
 }
 
 const char *cli_change_noun(const struct config_file_item *item)

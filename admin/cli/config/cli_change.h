@@ -13,6 +13,7 @@ struct cli_change {
     bool is_dry, is_quiet;
     bool is_empty;          /* only in a dry run: the cluster is not initialised */
     bool sets_secrets;      /* also set the secrets of existing objects */
+    json_t *lines;          /* with -o json or yaml: collects what is not printed */
     size_t count;           /* changes so far */
     struct cli_loss loss;   /* of a dry run */
     struct cli_reply reply; /* after a failure */

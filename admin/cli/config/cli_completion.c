@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/cli/config/cli_completion.h"
+#include "proto/rpc/check_family.h"
 
 #include <stdio.h>
 #include <string.h>
 
 #define CLI_COMPLETION_GENERAL                                                                 \
-    "--output --socket --node --cert --key --ca --timeout --consistent --help --help-all"
+    "--output --json --socket --node --cert --key --ca --timeout --consistent --help "         \
+    "--help-all"
 
 /* Prints " --name" for the options in the usage line and in the table. */
 static void cli_completion_options(const struct cli_verb *verb)
@@ -14,6 +16,49 @@ static void cli_completion_options(const struct cli_verb *verb)
         (void)printf(" %.*s", (int)strspn(at, "-abcdefghijklmnopqrstuvwxyz"), at);
     for (const struct cli_flag *flag = verb->flags; flag && flag->name; flag++)
         (void)printf(" --%s", flag->name);
+}
+
+/* Prints " value" for the lower-case alternatives in a text such as "USER on|off [--yes]". */
+static void cli_completion_choices(const char *text)
+{
+    for (const char *at = text; *at && strncmp(at, "--", 2) != 0;) {
+        const size_t size = strcspn(at, " |[]");
+        if (size > 0 && strspn(at, "abcdefghijklmnopqrstuvwxyz0123456789-_") == size &&
+            *at != '-' && (at[size] == '|' || (at > text && at[-1] == '|')))
+            (void)printf(" %.*s", (int)size, at);
+        at += MAX(size, 1);
+    }
+}
+
+/* The fixed values of a verb's arguments, for use between double quotes. The names of settings
+ * come from the default node. dollar: what the shell needs before a command in parentheses. */
+static void cli_completion_values(const struct cli_verb *verb, const char *dollar)
+{
+    cli_completion_choices(verb->usage);
+    for (size_t n = 0; strcmp(verb->noun, "check") == 0 && check_family_at(n); n++)
+        (void)printf(" %s", check_family_at(n)->name);
+    if (strstr(verb->usage, "KIND"))
+        (void)fputs(" user room team archive", stdout);
+    if (strcmp(verb->noun, "setting") == 0 && verb->args_min > 0)
+        (void)printf(
+            " %s(presencectl --timeout 2 setting list 2>/dev/null | grep -o '^[a-z][^ ]*')",
+            dollar);
+}
+
+static void cli_completion_bash_verb(const struct cli_verb *v)
+{
+    (void)printf("    '%s %s%s'*) case ${COMP_WORDS[COMP_CWORD - 1]}:$word in *:-*) words='",
+                 v->noun, v->word, v->word[0] ? " " : "");
+    cli_completion_options(v);
+    for (const struct cli_flag *flag = v->flags; flag && flag->name; flag++) {
+        if (!flag->value || !strchr(flag->value, '|'))
+            continue;
+        (void)printf("' ;; --%s:*) words='", flag->name);
+        cli_completion_choices(flag->value);
+    }
+    (void)fputs("' ;; *) words=\"", stdout);
+    cli_completion_values(v, "$");
+    (void)puts("\" ;; esac ;;");
 }
 
 /* The verbs of a noun are adjacent. */
@@ -54,10 +99,7 @@ static void cli_completion_bash(const struct cli_verb_table *t)
             cli_completion_words(t, v->noun);
             (void)puts("' ;;");
         }
-        (void)printf("    '%s %s%s'*) [[ $word != -* ]] || words='", v->noun, v->word,
-                     v->word[0] ? " " : "");
-        cli_completion_options(v);
-        (void)puts("' ;;");
+        cli_completion_bash_verb(v);
     }
     (void)puts("    esac\n"
                "    [[ $word != -* ]] || words+=' " CLI_COMPLETION_GENERAL "'\n"
@@ -91,6 +133,11 @@ static void cli_completion_fish(const struct cli_verb_table *t)
                      v->noun, v->word);
         cli_completion_options(v);
         (void)puts(" " CLI_COMPLETION_GENERAL "'");
+        (void)printf(
+            "complete -c presencectl -n 'commandline -pc | string match -q \"* %s %s*\"' -a \"",
+            v->noun, v->word);
+        cli_completion_values(v, "");
+        (void)puts("\"");
     }
 }
 
@@ -111,8 +158,9 @@ static int cli_completion_run(struct cli_command *command)
 }
 
 static const struct cli_verb cli_completion_verb_rows[] = {
-    {"completion", "", "bash|zsh|fish", "Print a script that completes commands and options.",
-     CLI_OPTION_OFFLINE, 1, 1, .run = cli_completion_run},
+    {"completion", "", "bash|zsh|fish",
+     "Print a script that completes commands, options and values.", CLI_OPTION_OFFLINE, 1, 1,
+     .run = cli_completion_run},
 };
 
 const struct cli_verb_table cli_completion_verbs = CLI_VERBS(cli_completion_verb_rows);

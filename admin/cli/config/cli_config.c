@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "admin/cli/config/cli_apply.h"
+#include "admin/cli/config/cli_yaml.h"
 #include "base/util/cleanup.h"
 #include "presenced/admin/v1/admin.rpc.h"
 #include "presenced/admin/v1/object.pb-c.h"
@@ -223,7 +224,10 @@ static int cli_config_export(struct cli_command *command)
     settings.next = &groups;
     config_writer_cluster(
         &(struct config_file_cluster){.domain = status->domain, .sections = &settings}, &text);
-    (void)fputs(text.data, stdout);
+    if (command->format == CLI_JSON)
+        cli_output_json(cli_yaml_to_json(strbuf_span(&text)), CLI_JSON);
+    else
+        (void)fputs(text.data, stdout);
     return CLI_EXIT_OK;
 }
 

@@ -7,8 +7,32 @@
 
 #include "admin/cli/config/cli_config.h"
 #include "admin/cli/core/cli_retention.h"
+#include "admin/cli/core/cli_words.h"
 #include "base/util/cleanup.h"
 #include "presenced/admin/v1/admin.rpc.h"
+
+/* Replaces a synonym in the first argument. */
+static void setting_respell(struct cli_command *command)
+{
+    char text[128];
+    (void)snprintf(text, sizeof(text), "=%s", command->args[0]);
+    if (cli_words_synonym(text, 0))
+        command->args[0] = cli_words_synonym(text, 0);
+}
+
+static void setting_filter(Admin__ListSettingsResponse *list, const char *text)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < list->n_settings; i++) {
+        Admin__Setting *setting = list->settings[i];
+        if (strcasestr(cli_config_setting_name(setting), text) ||
+            strcasestr(setting->help, text))
+            list->settings[count++] = setting;
+        else
+            protobuf_c_message_free_unpacked(&setting->base, NULL);
+    }
+    list->n_settings = count;
+}
 
 static int cli_setting_list(struct cli_command *command)
 {
@@ -18,6 +42,8 @@ static int cli_setting_list(struct cli_command *command)
     CLEANUP(cli_command_release)
     Admin__ListSettingsResponse *answer =
         CLI_CALL(command, SettingService_List, &request, &exit_code);
+    if (answer && command->arg_count > 0)
+        setting_filter(answer, command->args[0]);
     if (!answer || cli_command_print(command, answer))
         return exit_code;
     struct cli_table *table = cli_output_table(headers, command->format == CLI_WIDE ? 5 : 3);
@@ -49,6 +75,7 @@ static int setting_show(struct cli_command *command, const struct rpc_signature 
 static int cli_setting_get(struct cli_command *command)
 {
     Admin__GetSettingRequest request = ADMIN__GET_SETTING_REQUEST__INIT;
+    setting_respell(command);
     request.name = UNCONST(command->args[0]);
     return setting_show(command, CLI_REQUEST(SettingService_Get, &request), false);
 }
@@ -76,6 +103,7 @@ static int setting_set_secret(struct cli_command *command)
 
 static int cli_setting_set(struct cli_command *command)
 {
+    setting_respell(command);
     if (strncmp(command->args[0], "component.", strlen("component.")) == 0 ||
         (command->arg_count == 1 && command->is_password_stdin))
         return setting_set_secret(command);
@@ -126,7 +154,8 @@ static int cli_setting_log(struct cli_command *command)
 }
 
 static const struct cli_verb setting_verbs[] = {
-    {"setting", "list", "", "List cluster settings; -o wide adds their ranges.", 0, 0, 0,
+    {"setting", "list", "[TEXT]",
+     "List cluster settings, or those with a text; -o wide adds their ranges.", 0, 0, 1,
      .run = cli_setting_list},
     {"setting", "get", "NAME", "Show a setting.", 0, 1, 1, .run = cli_setting_get},
     {"setting", "set", "NAME VALUE | NAME --default | component.DOMAIN",

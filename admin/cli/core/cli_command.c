@@ -12,15 +12,15 @@
 #include <unistd.h>
 
 #include "admin/cli/core/cli_help.h"
+#include "admin/cli/core/cli_lookup.h"
 #include "base/sys/build_version.h"
-#include "base/sys/settings.h"
 #include "base/util/cleanup.h"
 #include "base/util/macros.h"
 #include "proto/rpc/object/object_value.h"
 #include "proto/rpc/rpc_json.h"
 #include "proto/rpc/rpc_status.h"
 
-enum { TIMEOUT_STANDARD_S = 60, VERBS_MAX = 512 };
+enum { TIMEOUT_STANDARD_S = 60 };
 
 /* ---- The command line ----------------------------------------------------------------- */
 
@@ -104,6 +104,10 @@ static int option_with_value(struct cli_command *command, struct arguments *a,
             *texts[i].value = option_value(a, argument);
             return *texts[i].value ? 1 : -1;
         }
+    if (strcmp(argument, "--json") == 0) {
+        command->format = CLI_JSON;
+        return 1;
+    }
     if (strcmp(argument, "-o") == 0 || option_is(argument, "--output")) {
         const char *value = option_value(a, argument);
         return value && format_parse(value, &command->format) ? 1 : -1;
@@ -201,41 +205,22 @@ static int option_add(struct cli_command *command, struct arguments *a, const ch
 }
 
 /* Handles a non-option argument: first the verb's noun and word, then its arguments. */
-static int word_add(struct cli_command *command, const struct cli_verb *verbs, size_t count,
-                    const char **noun, const char *argument)
+static int word_add(struct cli_command *command, const char **noun, const char *argument)
 {
-    if (command->verb) {
-        if (command->arg_count == CLI_ARGS_MAX)
-            return usage_fault(command, "too many arguments, starting at \"%s\"", argument);
-        command->args[command->arg_count++] = argument;
-        return -1;
-    }
-    const char *candidates[VERBS_MAX + 1];
-    size_t candidate_count = 0;
-    for (size_t i = 0; i < count && candidate_count < VERBS_MAX; i++) {
-        const struct cli_verb *v = &verbs[i];
-        if (*noun && strcmp(v->noun, *noun) != 0)
-            continue;
-        const char *here = *noun ? v->word : v->noun;
-        candidates[candidate_count++] = here;
-        if (strcmp(here, argument) != 0)
-            continue;
-        if (*noun || !v->word[0])
-            command->verb = v;
-        else
-            *noun = v->noun;
-        return -1;
-    }
-    candidates[candidate_count] = NULL;
-    const char *meant = settings_nearest(span_text(argument), candidates);
-    char hint[128];
-    (void)snprintf(hint, sizeof(hint), "presencectl %s%s--help lists the commands",
-                   *noun ? *noun : "", *noun ? " " : "");
-    if (meant)
-        (void)snprintf(hint, sizeof(hint), "did you mean \"%s\"?", meant);
-    cli_output_error(hint, "unknown command \"%s%s%s\"", *noun ? *noun : "", *noun ? " " : "",
-                     argument);
-    return CLI_EXIT_USAGE;
+    if (!command->verb)
+        return cli_lookup_word(command, noun, argument) ? -1 : CLI_EXIT_USAGE;
+    if (command->arg_count == CLI_ARGS_MAX)
+        return usage_fault(command, "too many arguments, starting at \"%s\"", argument);
+    command->args[command->arg_count++] = argument;
+    return -1;
+}
+
+/* As the first word, "help" and "version" stand for their options. */
+static const char *word_as_option(const char *noun, const char *argument)
+{
+    if (!noun && strcmp(argument, "help") == 0)
+        return "--help";
+    return !noun && strcmp(argument, "version") == 0 ? "--version" : argument;
 }
 
 static int command_check(const struct cli_command *command, const char *noun)
@@ -304,9 +289,9 @@ int cli_command_parse(struct cli_command *command, const struct cli_verb *verbs,
     const char *noun = NULL;
     bool is_help = argc < 2, is_plain = false;
     while (a.next < a.count) {
-        const char *argument = a.argv[a.next++];
+        const char *argument = word_as_option(noun, a.argv[a.next++]);
         if (is_plain || argument[0] != '-' || argument[1] == '\0') {
-            const int rc = word_add(command, verbs, count, &noun, argument);
+            const int rc = word_add(command, &noun, argument);
             if (rc >= 0)
                 return rc;
             continue;
@@ -334,7 +319,7 @@ int cli_command_parse(struct cli_command *command, const struct cli_verb *verbs,
     else if (noun)
         cli_help_print_verbs(&command->all_verbs, noun, stdout);
     else
-        cli_help_print_topics(&command->all_verbs);
+        cli_help_print_topics();
     return CLI_EXIT_OK;
 }
 

@@ -1,33 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/cli/core/cli_help.h"
+#include "admin/cli/core/cli_words.h"
 
 #include <string.h>
 
-enum { HELP_COLUMN = 44, HELP_TOPIC_COLUMN = 16, HELP_WIDTH = 80 };
-
-/* Each noun stands between spaces. */
-static const struct {
-    const char *title, *nouns;
-} help_topics[] = {
-    {"Cluster", " setup cluster node group backup backupschedule "},
-    {"Diagnosis", " check diag dns trace log "},
-    {"Users",
-     " user login session team contact-group deleted domain template bulk job migrate "},
-    {"Chat", " room message announce archive compliance feed push push-app "},
-    {"Settings", " setting config completion "},
-    {"Access", " apitoken admincert ca appuser audit syslog "},
-    {"LDAP", " ldap ldapauth ldapfilter ldapsystem "},
-    {"Client login", " oauth oauthclient sso idp edge "},
-    {"Telephony",
-     " telephony ucservice profile centralprofile jabberconfig ils remotecluster "},
-    {"Phones, SIP", " sip gateway trunk line acl tlspeer tlscontext "},
-    {"Other systems", " peer federation calendar pws proxy "},
-};
-enum { HELP_TOPICS = COUNT_OF(help_topics) };
+enum { HELP_COLUMN = 44, HELP_NOUN_WIDTH = 15 };
 
 static const char options_help[] =
     "Options for every command:\n"
-    "  -o, --output FORMAT   table, wide, json or yaml\n"
+    "  -o, --output FORMAT   table, wide, json or yaml; also --json\n"
     "      --socket PATH     admin socket of a node on this host\n"
     "      --node HOST:PORT  admin listener of a node (PRESENCECTL_NODE)\n"
     "      --cert FILE       client certificate, PEM (PRESENCECTL_CERT);\n"
@@ -41,45 +22,14 @@ static const char options_help[] =
     "      --version\n\n"
     "Exit codes: 0 done, 1 refused, 2 usage, 3 unreachable, 4 degraded.\n";
 
-/* HELP_TOPICS if it has none. */
-static size_t help_topic_of(const char *noun)
-{
-    char word[64];
-    size_t topic = 0;
-
-    (void)snprintf(word, sizeof(word), " %s ", noun);
-    while (topic < HELP_TOPICS && !strstr(help_topics[topic].nouns, word))
-        topic++;
-    return topic;
-}
-
-/* The verbs of a noun are adjacent. */
-static void help_print_topic(const struct cli_verb_table *table, size_t topic)
-{
-    const char *last = "";
-    int width = 0;
-
-    for (const struct cli_verb *v = table->verbs; v < table->verbs + table->count; v++) {
-        if ((v->options & CLI_OPTION_HIDDEN) || strcmp(v->noun, last) == 0 ||
-            help_topic_of(v->noun) != topic)
-            continue;
-        last = v->noun;
-        if (width == 0)
-            width = printf("  %-*s", HELP_TOPIC_COLUMN - 2,
-                           topic < HELP_TOPICS ? help_topics[topic].title : "Other");
-        if (width + 1 + (int)strlen(last) > HELP_WIDTH)
-            width = printf("\n%*s", HELP_TOPIC_COLUMN, "") - 1;
-        width += printf(" %s", last);
-    }
-    if (width > 0)
-        (void)putchar('\n');
-}
-
-void cli_help_print_topics(const struct cli_verb_table *table)
+void cli_help_print_topics(void)
 {
     (void)puts("usage: presencectl NOUN [VERB] [ARGUMENTS] [OPTIONS]\n");
-    for (size_t topic = 0; topic <= HELP_TOPICS; topic++)
-        help_print_topic(table, topic);
+    for (const struct cli_words_noun *row = cli_words_nouns; row->text; row++)
+        if (row->noun)
+            (void)printf("  %-*s %s\n", HELP_NOUN_WIDTH, row->noun, row->text);
+        else
+            (void)printf("%s:\n", row->text);
     (void)puts("\n"
                "  presencectl NOUN --help       the verbs of a noun, and the general options\n"
                "  presencectl NOUN VERB --help  the options of a command\n"
@@ -135,5 +85,11 @@ void cli_help_print_verb(const struct cli_verb *verb)
     if (verb->explain)
         verb->explain();
     help_print_flags(verb);
+    char name[64];
+    (void)snprintf(name, sizeof(name), "%s %s%s", verb->noun, verb->word,
+                   verb->word[0] ? " " : "");
+    for (const char *const *example = cli_words_examples; *example; example++)
+        if (strncmp(*example, name, strlen(name)) == 0)
+            (void)printf("Example: presencectl %s\n\n", *example);
     (void)fputs(options_help, stdout);
 }

@@ -6,8 +6,8 @@
 
 #include "admin/cli/core/cli_command.h"
 
-/* One screen: the nouns by topic. A noun without a topic is listed under "Other". */
-void cli_help_print_topics(const struct cli_verb_table *table);
+/* A line for each noun, by topic. */
+void cli_help_print_topics(void);
 
 /* Every verb of a noun, or with NULL of all nouns, and the general options. */
 void cli_help_print_verbs(const struct cli_verb_table *table, const char *noun, FILE *file);
