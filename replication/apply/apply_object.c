@@ -244,7 +244,9 @@ static Store__Result__Outcome object_precondition(struct apply *a, const Store__
         op->mode != STORE__OBJECT_OP__MODE__PUT)
         return STORE__RESULT__OUTCOME__NOT_FOUND;
     if (op->expected_version && (!former || former->version != op->expected_version) &&
-        (former || op->expected_version != APPLY_OBJECT_NO_ENTRY))
+        (former || op->expected_version != (op->kind == READ_OBJECT_USER
+                                                ? apply_object_user_version(a, key)
+                                                : APPLY_OBJECT_NO_ENTRY)))
         return STORE__RESULT__OUTCOME__STALE;
     if (!span_is(key, op->key) && object_row_get(a, op->kind, span_text(op->key)))
         return STORE__RESULT__OUTCOME__EXISTS;
@@ -424,8 +426,20 @@ static void object_remove_devices(struct apply *a, struct span user)
 uint64_t apply_object_user_version(struct apply *a, struct span user)
 {
     const Store__ObjectRow *row = object_row_get(a, READ_OBJECT_USER, user);
+    const Store__UserRow *account = row ? NULL : apply_user(a, user);
 
-    return row ? row->version : APPLY_OBJECT_NO_ENTRY;
+    return row ? row->version
+               : MAX(account ? account->switched_index : 0, APPLY_OBJECT_NO_ENTRY);
+}
+
+void apply_object_renew_user(struct apply *a, struct span user)
+{
+    Store__ObjectRow *row = object_row_get(a, READ_OBJECT_USER, user);
+
+    if (!row)
+        return;
+    row->version = a->index;
+    object_link(a, READ_OBJECT_USER, user, row, true);
 }
 
 void apply_object_user_removed(struct apply *a, struct span user)

@@ -21,7 +21,9 @@ void apply_object_change(struct apply *a, const Store__ObjectChange *c);
  * which may be NULL. Always false below command level 2. */
 bool apply_object_user_clashes(struct apply *a, char *user, const Store__ObjectRow *row);
 
-/* The version of the user's directory entry, or APPLY_OBJECT_NO_ENTRY. */
+/* Gives the user's directory entry a new version, if there is one. */
+void apply_object_renew_user(struct apply *a, struct span user);
+/* The version of that entry; or else UserRow.switched_index, or APPLY_OBJECT_NO_ENTRY. */
 uint64_t apply_object_user_version(struct apply *a, struct span user);
 
 /* Call when an account is created. Outside the default domain, it prevents the deletion of its

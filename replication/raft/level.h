@@ -76,6 +76,7 @@ enum {
     LEVEL_PEER_FEATURES = 4,   /* relayed stanzas, erasures, and messages recorded when sent */
     LEVEL_RUNNING_TIME = 4,    /* and the jumps of the time against it */
     LEVEL_PAIR = 4,            /* the handover of a vote, and the takeover */
+    LEVEL_SWITCHED_USERS = 4,  /* disabling or enabling a user changes the version */
     LEVEL_GRACE = 4,           /* deletion in two steps */
     LEVEL_COMPONENT_ROOMS = 4, /* components use the commands of federation, and upload */
     LEVEL_WEBHOOKS = 4,

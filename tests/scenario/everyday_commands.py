@@ -86,6 +86,17 @@ def the_configuration_is_also_json():
 
 
 @case
+def disabling_a_user_changes_the_version():
+    node().add_users("eve")
+    versions = []
+    for command in ("disable eve", "enable eve", "update eve --title Boss", "disable eve",
+                    "update eve --title Guest"):
+        typed(f"user {command}")
+        versions.append(int(json.loads(typed("user show eve --entry --json"))["version"]))
+    expect(versions == sorted(set(versions)), versions)
+
+
+@case
 def a_contact_is_added_moved_and_removed():
     typed("contact add ann ben --group 'R&D <1>'")
     expect(contacts("ann") == {"ben": ("both", "R&D <1>")}, contacts("ann"))

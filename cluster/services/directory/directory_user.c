@@ -54,7 +54,7 @@ static Admin__EndUser *entry_defaults(const struct statedb_view *view, struct sp
     user->address = arena_text(arena, address);
     user->name = is_short ? arena_text(arena, local) : user->address;
     user->uuid = read_identity_of_row(view, address, account, arena);
-    user->version = APPLY_OBJECT_NO_ENTRY;
+    user->version = MAX(account->switched_index, APPLY_OBJECT_NO_ENTRY);
     user->disabled = account->is_disabled;
     return user;
 }
@@ -76,7 +76,8 @@ int directory_user_of_account(const struct statedb_view *view, struct span addre
      * that row. */
     user->disabled = account->is_disabled;
     user->ldap_missing = user->ldap_missing && account->is_disabled &&
-                         account->credentials_index <= user->version;
+                         account->credentials_index <= user->version &&
+                         account->switched_index < user->version;
     user->ldap_expired = user->ldap_expired && user->ldap_missing;
     *ret_user = user;
     return 1;

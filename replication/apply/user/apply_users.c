@@ -193,6 +193,16 @@ static void directory_replace(struct apply *a, const Store__UserPut *c, Store__U
     directory_revoke(a, c->user, row);
 }
 
+/* An update of the directory entry has `disabled` too, so one that was read before is stale. */
+static void directory_note_switch(struct apply *a, const Store__UserPut *c, Store__UserRow *row)
+{
+    if (c->n_verifiers > 0 || row->is_disabled == c->is_disabled ||
+        !apply_has_level(a, LEVEL_SWITCHED_USERS))
+        return;
+    row->switched_index = a->index;
+    apply_object_renew_user(a, span_text(c->user));
+}
+
 /* The password stays the same, so sessions and tokens do too. */
 static void directory_add_verifiers(struct apply *a, const Store__UserPut *c,
                                     Store__UserRow *row)
@@ -241,10 +251,12 @@ static Store__Result__Outcome directory_put(struct apply *a, const Store__UserPu
         if (!row ||
             (c->upgrade_of && (c->upgrade_of != row->credentials_index || !row->n_verifiers)))
             return STORE__RESULT__OUTCOME__NOT_FOUND;
-        if (c->upgrade_of)
+        if (c->upgrade_of) {
             directory_add_verifiers(a, c, row);
-        else
+        } else {
+            directory_note_switch(a, c, row);
             directory_replace(a, c, row);
+        }
     }
     apply_homes_user_changed(a, user);
     return STORE__RESULT__OUTCOME__DONE;
