@@ -2,10 +2,13 @@
 #include "admin/events/presence_api.h"
 
 #include "admin/core/admin_hooks.h"
+#include "base/sys/monoclock.h"
 #include "cluster/services/core/services_context.h"
+#include "cluster/services/directory/directory_account.h"
 #include "cluster/services/directory/directory_home.h"
 #include "presenced/admin/v1/presence.rpc.h"
 #include "proto/presence/presence_state.h"
+#include "replication/read/read_address.h"
 
 enum { PRESENCE_API_USERS_MAX = 1000 };
 
@@ -40,7 +43,15 @@ static const char *presence_api_address(struct rpc_call *call, const char *name)
         return name;
     if (directory_home_find(view, span_text(name), &arena, &home) < 0)
         return NULL;
-    return home.address ? rpc_call_text(call, home.address) : "";
+    if (home.address)
+        return rpc_call_text(call, home.address);
+    struct object_error unused;
+    struct span renamed;
+    const char *former = directory_account_spelled(view, &arena, name, &unused);
+    return former && read_address_forward(view, span_text(former), monoclock_wall_us(), &arena,
+                                          &renamed) == 1
+               ? arena_text(&call->arena, renamed)
+               : "";
 }
 
 const char **presence_api_resolve(struct rpc_call *call, char *const *names, size_t count)

@@ -5,6 +5,7 @@
 
 #include "base/sys/entropy.h"
 #include "base/util/cleanup.h"
+#include "base/util/decimal.h"
 #include "base/util/hex.h"
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/config/public_url.h"
@@ -17,6 +18,7 @@
 #include "replication/apply/chat/apply_server_message.h"
 #include "replication/raft/level.h"
 #include "replication/read/read_node.h"
+#include "replication/read/read_removal.h"
 #include "replication/read/read_room.h"
 #include "replication/read/read_team.h"
 
@@ -61,20 +63,54 @@ static void webhook_make_url(struct object_edit *edit, Admin__Webhook *hook)
     edit->notice = arena_text(edit->arena, strbuf_span(&notice));
 }
 
-static bool webhook_check_room(struct object_edit *edit, const char *name)
+/* NULL if this cluster has no such room. */
+static Store__RoomRow *webhook_read_room(const struct statedb_view *view, const char *name,
+                                         struct arena *arena)
 {
     CLEANUP(strbuf_done) struct strbuf service = {0};
     READ_OWNED Store__RoomRow *row = NULL;
-    const char *domain = directory_domain_default(edit->view, edit->arena), *wrong = NULL;
+    const char *domain = directory_domain_default(view, arena), *wrong = NULL;
 
     strbuf_printf(&service, READ_ROOM_SERVICE "%s", domain ? domain : "");
-    const char *room = directory_account_in_domain(edit->arena, service.data, name, &wrong);
-    return (room && read_room(edit->view, span_text(room), &row) == 1 && !row->host_peer) ||
-           object_value_fail(&edit->error, RPC_STATUS_FAILED_PRECONDITION,
-                             "presencectl room list", "this cluster has no room %.200s", name);
+    const char *room = directory_account_in_domain(arena, service.data, name, &wrong);
+    return room && read_room(view, span_text(room), &row) == 1 && !row->host_peer ? STEAL(row)
+                                                                                  : NULL;
 }
 
-/* A destination that has gone since does not stop other changes. */
+static bool webhook_check_room(struct object_edit *edit, const char *name)
+{
+    READ_OWNED Store__RoomRow *row = webhook_read_room(edit->view, name, edit->arena);
+
+    return (row && !row->config->is_passing) ||
+           object_value_fail(
+               &edit->error, RPC_STATUS_FAILED_PRECONDITION, "presencectl room list",
+               row ? "the room %.200s is not persistent" : "this cluster has no room %.200s",
+               name);
+}
+
+static uint64_t webhook_bound_at(const Admin__Webhook *hook)
+{
+    uint64_t index = 0;
+    return decimal_u64(span_text(hook->bound_at), &index) == 0 ? index : hook->version;
+}
+
+bool admin_webhook_follow(const struct statedb_view *view, Admin__Webhook *hook,
+                          struct arena *arena)
+{
+    const Store__RemovalSubject team = {.name = hook->team, .index = webhook_bound_at(hook)};
+    struct read_removal_place place = {0};
+
+    if (hook->room[0]) {
+        READ_OWNED Store__RoomRow *row = webhook_read_room(view, hook->room, arena);
+        return row && row->created_index < team.index;
+    }
+    if (hook->team[0] && read_removal_find_team(view, &team, arena, &place) == 0 && place.name)
+        hook->team = place.name;
+    return !hook->team[0] || place.name;
+}
+
+/* A destination that has gone since does not stop other changes. Enabling the webhook binds it
+ * to the name's present holder. */
 static bool webhook_check_destination(struct object_edit *edit, Admin__Webhook *hook)
 {
     READ_OWNED Store__TeamRow *team = NULL;
@@ -82,8 +118,13 @@ static bool webhook_check_destination(struct object_edit *edit, Admin__Webhook *
 
     if (edit->former && object_value_equal(edit->former, hook, "room") &&
         object_value_equal(edit->former, hook, "user") &&
-        object_value_equal(edit->former, hook, "team"))
+        object_value_equal(edit->former, hook, "team") &&
+        (!hook->enabled || object_value_equal(edit->former, hook, "enabled"))) {
+        hook->bound_at =
+            arena_text(edit->arena, decimal_text(edit->arena, webhook_bound_at(edit->former)));
         return true;
+    }
+    object_value_clear(hook, "bound_at");
     if ((hook->room[0] != '\0') + (hook->user[0] != '\0') + (hook->team[0] != '\0') != 1)
         return object_value_fail(&edit->error, RPC_STATUS_INVALID_ARGUMENT, NULL,
                                  "give one of room, user and team, and leave the others empty");

@@ -14,3 +14,8 @@ extern const struct services_module admin_webhook_module;
 /* The webhook with this secret. Returns as object_store_find() does. Threads: any. */
 int admin_webhook_find(const struct statedb_view *view, struct span secret, struct arena *arena,
                        Admin__Webhook **ret_webhook);
+
+/* Whether the room or the team that the webhook was given still exists; a namesake does not
+ * count. Sets `team` to its present name. Any thread. */
+bool admin_webhook_follow(const struct statedb_view *view, Admin__Webhook *hook,
+                          struct arena *arena);

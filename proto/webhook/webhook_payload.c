@@ -3,6 +3,7 @@
 
 #include <jansson.h>
 
+#include "base/util/cleanup.h"
 #include "base/util/macros.h"
 #include "base/util/utf8.h"
 
@@ -134,10 +135,24 @@ static void alertmanager_alert(const json_t *alert, struct strbuf *out)
     }
 }
 
+/* An escaped NUL, which would end its string, becomes U+FFFD. */
+static json_t *payload_load(struct span body)
+{
+    CLEANUP(strbuf_done) struct strbuf text = {0};
+
+    while (body.size > 0) {
+        const bool is_nul = span_has_prefix(body, SPAN("\\u0000"));
+        const size_t size = body.ptr[0] == '\\' ? MIN(body.size, 2) : span_index(body, '\\');
+        const struct span part = is_nul ? SPAN("\\ufffd") : span_first(body, size);
+        strbuf_add(&text, part);
+        body = span_from(body, part.size);
+    }
+    return json_loadb(text.data, text.size, JSON_DECODE_INT_AS_REAL, NULL);
+}
+
 const char *webhook_payload_text(struct span body, struct strbuf *out)
 {
-    json_t *root =
-        body.size ? json_loadb(body.ptr, body.size, JSON_DECODE_INT_AS_REAL, NULL) : NULL;
+    json_t *root = body.size ? payload_load(body) : NULL;
     const json_t *alerts = json_object_get(root, "alerts");
 
     if (!root)

@@ -42,7 +42,7 @@ def post(url, text, status=200, **options):
 def a_room_shows_its_name_and_a_hold_covers_it():
     node().ctl("archive", "keep", "hold", "alice")
     alice = signed_in(node(), "alice")
-    for nick, kind in (("CI (webhook)", "error"), ("alice", None)):
+    for nick, kind in (("CI (webhook)", "error"), ("CI(Webhook)", "error"), ("alice", None)):
         alice.send(f"<presence to='{ROOM}/{nick}'><x xmlns='http://jabber.org/protocol/muc'/>"
                    "</presence>")
         answer = alice.until(lambda e, nick=nick: e.get("from") == f"{ROOM}/{nick}")
@@ -53,6 +53,24 @@ def a_room_shows_its_name_and_a_hold_covers_it():
     found = node().ctl("compliance", "search", "--user", "alice", "-o", "json").stdout
     expect("broken" in found and "CI (webhook)" in found, found)
     alice.leave()
+
+
+@case
+def a_namesake_gets_nothing():
+    for kind, create in (("room", "room add lab alice"), ("team", "team join lab alice")):
+        node().ctl(*create.split())
+        url = add(kind, f"--{kind}", "lab")
+        post(url, "a NUL: \0")
+        node().ctl(kind, "remove", "lab", "--yes")
+        node().ctl(*create.split())
+        node().ctl("webhook", "update", kind, "--per-minute", 99)
+        post(url, "secret", 410)
+        for value in ("false", "true"):
+            node().ctl("webhook", "update", kind, "--enabled", value)
+        post(url, "for the new one")
+    node().ctl("team", "join", "research", "alice")
+    node().ctl("team", "link", "research", "lab")
+    post(url, "for the merged team")
 
 
 @case

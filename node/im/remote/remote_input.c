@@ -199,6 +199,8 @@ static void remote_input_advance(struct remote_input_queue *q, struct span addre
         } else if (!op->is_done && (op->is_proposed || remote_input_propose(op))) {
             is_behind = true;
             is_behind_transient = remote_input_is_transient(op);
+            next =
+                op->change ? NULL : next; /* it may be repeated, and nothing may overtake it */
         } else {
             remote_input_finish(op);
         }

@@ -50,7 +50,7 @@ static void webhook_dropped(struct admin_local_call *q)
     abort();
 }
 
-static void webhook_send(struct httpd_request *request, const Admin__Webhook *hook)
+static void webhook_send(struct httpd_request *request, Admin__Webhook *hook)
 {
     CLEANUP(strbuf_done) struct strbuf text = {0};
     const struct webhook_service *service = request->context;
@@ -59,6 +59,11 @@ static void webhook_send(struct httpd_request *request, const Admin__Webhook *ho
 
     if (wrong) {
         httpd_reply_text(request, 400, wrong);
+        return;
+    }
+    if (!admin_webhook_follow(replica_view(service->web->replica), hook,
+                              &request->message.arena)) {
+        httpd_reply_text(request, 410, "the webhook's destination no longer exists");
         return;
     }
     message.room = hook->room;

@@ -16,6 +16,8 @@ static const struct object_field webhook_fields[] = {
      .max = 1024},
     {"verifier", "The hash of the URL's secret.",
      .flags = OBJECT_SECRET | OBJECT_READ_ONLY | OBJECT_UNIQUE},
+    {"bound_at", "The log index at which it got its destination; empty: its version.",
+     .flags = OBJECT_SECRET | OBJECT_READ_ONLY},
 };
 
 const struct object_kind kinds_webhook = {

@@ -345,7 +345,8 @@ bool apply_room_row_is_reserved(struct apply *a, struct span room, const char *n
 {
     if (span_is(apply_default_domain(a), nick) && apply_has_level(a, LEVEL_SERVER_MESSAGES))
         return true;
-    if (strstr(nick, APPLY_SERVER_MESSAGE_MARK) && apply_has_level(a, LEVEL_WEBHOOKS))
+    if (strcasestr(nick, strchr(APPLY_SERVER_MESSAGE_MARK, '(')) &&
+        apply_has_level(a, LEVEL_WEBHOOKS))
         return true;
     keyspace_room_text(&a->key, a->group, KEYSPACE_ROOM_RESERVED, room, span_text(nick));
     return apply_has(a, KEYSPACE_ROOMS) && !span_equal(strbuf_span(&a->value), address);

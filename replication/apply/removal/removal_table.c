@@ -3,6 +3,7 @@
 
 #include "replication/apply/apply_grace.h"
 #include "replication/apply/user/apply_address.h"
+#include "replication/read/read_object.h"
 
 Store__RemovalRow *removal_table_get(struct apply *a, uint64_t id)
 {
@@ -92,8 +93,13 @@ Store__RemovalPart **removal_table_take(struct apply *a, uint64_t id, size_t max
     return parts;
 }
 
-static bool table_is_empty(struct apply *a)
+/* Whether no removal and no webhook can refer to a team by a former name. */
+static bool table_needs_no_teams(struct apply *a)
 {
+    read_object_key_begin(&a->key, a->group, KEYSPACE_OBJECT_ROW);
+    strbuf_add_u32be(&a->key, READ_OBJECT_WEBHOOK);
+    if (apply_has_prefix(a, KEYSPACE_MENTIONS))
+        return false;
     read_removal_prefix(&a->key, KEYSPACE_REMOVAL_ROW);
     return !apply_has_prefix(a, KEYSPACE_MENTIONS);
 }
@@ -103,7 +109,7 @@ void removal_table_delete(struct apply *a, const Store__RemovalRow *row)
     table_index(a, row, false);
     read_removal_key(&a->key, KEYSPACE_REMOVAL_ROW, row->id, NULL);
     apply_delete(a, KEYSPACE_MENTIONS);
-    if (!table_is_empty(a))
+    if (!table_needs_no_teams(a))
         return;
     read_removal_prefix(&a->key, KEYSPACE_REMOVAL_TEAM);
     const struct apply_list teams = apply_list_prefix(a, KEYSPACE_MENTIONS, SIZE_MAX);
@@ -137,7 +143,7 @@ void removal_table_follow_team(struct apply *a, const char *team, uint64_t index
 {
     Store__RemovalSubject row = STORE__REMOVAL_SUBJECT__INIT;
 
-    if (table_is_empty(a))
+    if (table_needs_no_teams(a))
         return;
     row.name = UNCONST(successor);
     row.index = a->index;

@@ -56,6 +56,10 @@ export function objectPage(kind: Kind): Page {
   return { path: `objects/${kind.noun}`, title: pluralOf(kind), View };
 }
 
+function entry(title: string, ...pages: Page[][]) {
+  return { title, pages: pages.flat() };
+}
+
 function fullMenu(cluster: string): Group[] {
   const page = (
     path: string,
@@ -79,7 +83,6 @@ function fullMenu(cluster: string): Group[] {
       unplaced.delete(noun);
       return found ? [found] : [];
     });
-  const entry = (title: string, ...pages: Page[][]) => ({ title, pages: pages.flat() });
   return [
     [
       "",
