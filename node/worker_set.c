@@ -152,6 +152,7 @@ static void worker_set_load_settings(struct im_settings *ret_settings, void *arg
         .has_messages = settings.has_messages,
         .has_offline = settings.has_offline,
         .has_archive = settings.has_archive,
+        .pings_components = settings.pings_components,
         .keeps_receipts = settings.keeps_receipts,
         .has_rooms = settings.has_rooms,
         .may_create_rooms = settings.rooms_create == CLUSTER_SETTINGS_CREATE_ALL,

@@ -9,6 +9,7 @@
 #include "node/im/core/im_commit.h"
 #include "node/im/core/im_worker.h"
 #include "node/im/remote/remote_domain.h"
+#include "node/im/remote/remote_outbox.h"
 #include "node/xmpp/core/stream_channel.h"
 #include "replication/apply/peer/apply_component.h"
 #include "replication/apply/refusal.h"
@@ -22,6 +23,8 @@ enum {
                                  << 20, /* bytes; the rest follows at the next commit or tick */
 };
 
+#define COMPONENT_QUEUE_PING_ID "presenced-delivery"
+
 struct component_queue {
     struct im_worker *worker;
     const char *domain;
@@ -30,7 +33,13 @@ struct component_queue {
     struct wheel_timer tick;
     uint64_t id, position; /* of the queue, and of the last item written */
     uint64_t read_at;      /* the log index at which nothing was left */
-    bool is_trimming;      /* a proposal is in flight */
+    uint64_t confirmed;    /* the last position that the component has read */
+    struct remote_outbox *outbox;
+    struct {
+        uint64_t position, index;
+        bool is_sent;
+    } ping;           /* what its answer confirms */
+    bool is_trimming; /* a proposal is in flight */
 };
 
 void component_queue_flush(struct component_queue *q)
@@ -83,14 +92,43 @@ static void component_queue_trim(struct component_queue *q)
     const Store__PeerQueueRow *row = read_peer_queue(im_view(q->worker->im), q->id, &arena);
     Store__PeerChange change = STORE__PEER_CHANGE__INIT;
 
-    if (!row || row->trimmed >= q->position || q->is_trimming || q->worker->is_closing)
+    if (!row || row->trimmed >= q->confirmed || q->is_trimming || q->worker->is_closing)
         return;
     change.step = STORE__PEER_CHANGE__STEP__FEDERATION_DONE;
     change.peer_id = q->id;
-    change.position = q->position;
+    change.position = q->confirmed;
     q->is_trimming = true;
     im_commit(q->worker, STORE_COMMAND(PEER_CHANGE, peer_change, &change),
               component_queue_trimmed, q);
+}
+
+static void component_queue_ping(struct component_queue *q)
+{
+    CLEANUP(strbuf_done) struct strbuf out = {0};
+    const struct im *im = q->worker->im;
+
+    if (q->ping.is_sent ||
+        (q->position <= q->confirmed && q->outbox->handed_to <= q->outbox->confirmed_to))
+        return;
+    q->ping.position = q->position;
+    q->ping.index = q->outbox->handed_to;
+    q->ping.is_sent = true;
+    strbuf_printf(&out,
+                  "<iq type='get' id='" COMPONENT_QUEUE_PING_ID "' from='%.*s' to='%s'>"
+                  "<ping xmlns='urn:xmpp:ping'/></iq>",
+                  SPAN_ARG(im_domain(im)), q->domain);
+    stream_channel_write(q->channel, 0, strbuf_span(&out));
+}
+
+bool component_queue_answered(struct component_queue *q, struct span id)
+{
+    if (!q->ping.is_sent || !span_is(id, COMPONENT_QUEUE_PING_ID))
+        return false;
+    q->ping.is_sent = false;
+    q->confirmed = MAX(q->confirmed, q->ping.position);
+    remote_outbox_confirm(q->outbox, q->ping.index);
+    component_queue_trim(q);
+    return true;
 }
 
 /* A standby becomes active without a commit, so the tick reads the queue too. */
@@ -98,19 +136,25 @@ static void component_queue_ticked(struct wheel_timer *timer, void *arg)
 {
     struct component_queue *q = arg;
 
+    const bool pings = im_worker_settings(q->worker)->pings_components;
+    q->confirmed = pings ? q->confirmed : q->position;
     component_queue_trim(q);
     component_queue_flush(q);
+    if (pings)
+        component_queue_ping(q);
     loop_timer_after(q->worker->loop, timer, COMPONENT_QUEUE_TICK_MS);
 }
 
 struct component_queue *component_queue_open(struct im_worker *w, const char *domain,
-                                             struct stream_channel *channel)
+                                             struct stream_channel *channel,
+                                             struct remote_outbox *outbox)
 {
     struct component_queue *q = mem_zeroed(1, sizeof(*q));
 
     *q = (struct component_queue){.worker = w,
                                   .domain = domain,
                                   .channel = channel,
+                                  .outbox = outbox,
                                   .tick = {.expired = component_queue_ticked, .arg = q},
                                   .id = apply_component_queue(span_text(domain))};
     if (wakeup_open(w->loop, component_queue_woken, q, &q->wakeup) == 0)
@@ -126,6 +170,7 @@ void component_queue_close(struct component_queue *q)
         replica_unlisten(im_replica(q->worker->im), q->wakeup);
         wakeup_close(q->wakeup);
     }
+    q->outbox->handed_to = q->outbox->confirmed_to;
     q->channel = NULL;
     if (!q->is_trimming)
         free(q);

@@ -261,8 +261,9 @@ static void component_ask(const struct component_stanza *in)
     CLEANUP(strbuf_done) struct strbuf out = {0};
     struct span node;
     if (!stanza_may_answer(&in->stanza)) {
-        iq_push_answered(im_worker_of(in->component->im, in->from.domain), &in->stanza,
-                         address_full(&in->from));
+        if (!component_queue_answered(in->component->queue, in->stanza.id))
+            iq_push_answered(im_worker_of(in->component->im, in->from.domain), &in->stanza,
+                             address_full(&in->from));
         return;
     }
     struct xml_node *result = stanza_result(in->arena, &in->stanza);
@@ -380,8 +381,8 @@ static void component_arrived(struct message *message, void *owner)
     stream_channel_join(f->channel, &component_channel, f);
     f->remote = remote_domain_open(im_worker_of(f->im, span_text(f->domain)),
                                    span_text(f->domain), &component_frontend, f);
-    f->queue =
-        component_queue_open(im_worker_of(f->im, span_text(f->domain)), f->domain, f->channel);
+    f->queue = component_queue_open(im_worker_of(f->im, span_text(f->domain)), f->domain,
+                                    f->channel, remote_domain_outbox(f->remote));
 }
 
 static void component_rejected(struct message *message)

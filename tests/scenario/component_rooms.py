@@ -97,6 +97,36 @@ def its_rooms_survive_a_resumption_on_another_node():
 
 
 @case
+def unread_messages_outlast_its_connection():
+    nodes = configured()
+    room, gateway, alice = meet(nodes, "unread")
+    nodes[1].ctl("setting", "set", "xmpp.component_ping", "true")
+    alice.send(groupchat(alice.jid, room, "to the room"))
+    gateway.until("to the room", "<ping")
+    alice.message(BOT, "to the bot")
+    gateway.until("to the bot")
+    for is_closed in (True, False):  # the second connection is replaced by the third
+        former = gateway
+        if is_closed:
+            former.socket.close()
+        gateway = component(nodes[1])
+        gateway.until("to the room", "to the bot", "<ping")
+        former.socket.close()
+    gateway.send(f"<iq from='{GATEWAY}' to='{DOMAIN}' type='result' id='presenced-delivery'/>"
+                 f"<message from='{BOT}' to='{alice.jid}' type='chat'><body>read</body></message>")
+    alice.wait_message("read")
+    nodes[1].ctl("setting", "set", "xmpp.component_ping", "false")
+    gateway.socket.close()
+    gateway = component(nodes[1])
+    alice.send(groupchat(alice.jid, room, "the last"))
+    expect("to the " not in gateway.until("the last"), "confirmed messages came again")
+    gateway.send(f"<presence from='{BOT}' to='{room}/bot' type='unavailable'/>")
+    presence_of(alice, f"{room}/bot", "unavailable")
+    alice.leave()
+    gateway.socket.close()
+
+
+@case
 def it_uploads_a_file():
     node = configured()[0]
     gateway = component(node)

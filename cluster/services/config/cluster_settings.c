@@ -58,6 +58,9 @@ static const struct settings_key keys[] = {
                  "1000000",
                  "Stanzas queued for a client that does not read: presence, IQ results, "
                  "events. Messages wait in the inbox."),
+    SETTINGS_BOOL(struct cluster_settings, pings_components, "xmpp.component_ping", "false",
+                  "Whether stored messages for an external component are kept until it has "
+                  "answered a later ping."),
     SETTINGS_SIZE(struct cluster_settings, component_rate, "xmpp.component_rate", "1MiB",
                   "1KiB", "128MiB",
                   "Sustained bytes per second from one external component; above it, reading "

@@ -110,6 +110,7 @@ struct cluster_settings {
     uint64_t unread_max;                 /* xmpp.unread_max, bytes */
     uint32_t unread_stanzas;             /* xmpp.unread_stanzas */
     uint64_t component_rate;             /* xmpp.component_rate, bytes per second */
+    bool pings_components;               /* xmpp.component_ping */
     uint64_t bosh_wait_ms;               /* xmpp.bosh_wait */
     uint32_t reach;                      /* xmpp.reach, recipients per second */
     uint32_t work_ms;                    /* xmpp.work, per second */

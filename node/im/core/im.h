@@ -49,6 +49,7 @@ struct im_settings {
     uint64_t unread_max;        /* queued bytes per client: 4 MiB */
     bool has_messages;          /* users may send messages: true */
     bool has_offline;           /* store messages for offline users: true */
+    bool pings_components;      /* xmpp.component_ping: false */
     bool keeps_receipts;        /* receipts and chat markers are archived: false */
     bool has_archive;           /* default for users without their own policy: true */
     bool has_rooms;             /* true */

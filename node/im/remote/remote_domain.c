@@ -424,6 +424,11 @@ struct remote_input_queue *remote_domain_input(struct remote_domain *g)
     return g->worker->is_open && !g->worker->is_closing ? &g->place->ops : NULL;
 }
 
+struct remote_outbox *remote_domain_outbox(struct remote_domain *g)
+{
+    return &g->place->queue;
+}
+
 void remote_domain_send_presence(struct remote_domain *g, struct presence *p)
 {
     struct im_worker *w = g->worker;
@@ -454,6 +459,7 @@ struct remote_domain *remote_domain_open(struct im_worker *w, struct span domain
     place->here = g;
     if (former && former->frontend->replaced)
         former->frontend->replaced(former->arg);
+    place->is_serving = false; /* so that this connection gets the backlog */
     remote_domain_notify_place(w, 0, place);
     remote_domain_changed(w, place, w->im->config.node_id);
     if (place->is_held)

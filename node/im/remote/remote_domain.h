@@ -69,6 +69,8 @@ void remote_domain_send_presence(struct remote_domain *g, struct presence *p);
 
 /* The queue that orders the connection's stanzas; NULL while the worker is closing. */
 struct remote_input_queue *remote_domain_input(struct remote_domain *g);
+/* The queue of users' messages to it, which outlasts the connection. */
+struct remote_outbox *remote_domain_outbox(struct remote_domain *g);
 
 /* Sends the server's own reply to a remote entity; p is borrowed. */
 void remote_domain_answer(struct im_worker *w, struct packet *p);

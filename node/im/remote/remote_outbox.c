@@ -37,10 +37,10 @@ static void remote_outbox_report(struct remote_outbox *q)
     Store__GateProgress gate = STORE__GATE_PROGRESS__INIT;
     Store__GateProgress *gates[] = {&gate};
     Store__Progress progress = STORE__PROGRESS__INIT;
-    if (q->is_telling || q->reported_to >= q->handed_to)
+    if (q->is_telling || q->reported_to >= q->confirmed_to)
         return;
     gate.domain = UNCONST(q->domain);
-    gate.last = q->reporting_to = q->handed_to;
+    gate.last = q->reporting_to = q->confirmed_to;
     progress.gates = gates;
     progress.n_gates = 1;
     q->is_telling = true;
@@ -58,6 +58,8 @@ static void remote_outbox_due(struct wheel_timer *t, void *arg)
 static void remote_outbox_hand(struct remote_outbox *q, const struct packet *p)
 {
     q->handed_to = p->index;
+    if (!im_worker_settings(q->worker)->pings_components)
+        q->confirmed_to = p->index;
     q->hand(q->arg, p);
 }
 
@@ -88,6 +90,13 @@ void remote_outbox_begin(struct remote_outbox *q)
         log_error("im: stanzas queued for a component cannot be read",
                   LOG_STR("domain", q->domain));
     remote_outbox_report(q);
+}
+
+void remote_outbox_confirm(struct remote_outbox *q, uint64_t index)
+{
+    q->confirmed_to = MAX(q->confirmed_to, index);
+    if (!q->worker->is_closing)
+        remote_outbox_report(q);
 }
 
 /* ---- Lifecycle -------------------------------------------------------------------------- */

@@ -17,8 +17,8 @@ struct packet;
 
 struct remote_outbox {
     struct im_worker *worker;
-    const char *domain;                            /* borrowed */
-    uint64_t handed_to, reporting_to, reported_to; /* log indexes */
+    const char *domain;                                          /* borrowed */
+    uint64_t handed_to, confirmed_to, reporting_to, reported_to; /* log indexes */
     struct wheel_timer again;
     bool is_telling;
     void (*hand)(void *arg, const struct packet *p);
@@ -33,3 +33,5 @@ void remote_outbox_done(struct remote_outbox *q);
 void remote_outbox_begin(struct remote_outbox *q);
 /* Handles a message from the change feed. */
 void remote_outbox_put(struct remote_outbox *q, const struct packet *p);
+/* With xmpp.component_ping: the component has read the messages up to this index. */
+void remote_outbox_confirm(struct remote_outbox *q, uint64_t index);
