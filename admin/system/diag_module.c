@@ -120,7 +120,8 @@ static void diag_add_line(const struct log_ring_line *from, void *arg)
 {
     struct diag_logs *d = arg;
     const Admin__ListLogsRequest *request = RPC_CALL_REQUEST(d->call, Admin__ListLogsRequest);
-    if (from->level < d->level || !strcasestr(from->text, request->text))
+    if (from->level < d->level || !strcasestr(from->text, request->text) ||
+        (request->until_us && from->wall_us > request->until_us))
         return;
     Admin__LogLine *line = arena_zeroed(&d->call->arena, sizeof(*line));
     admin__log_line__init(line);
@@ -149,6 +150,7 @@ static void diag_merge_logs(struct rpc_call *call, struct admin_fanout_answers a
     CLEANUP(strbuf_done) struct strbuf lines = d->lines;
     for (size_t n = 0; n < answers.count; n++) {
         const Admin__LogLineList *other = answers.nodes[n].response;
+        answer.next_until_us = MAX(answer.next_until_us, other ? other->next_until_us : 0);
         if (other && other->n_lines > 0)
             strbuf_add(&lines, span_of(other->lines, other->n_lines * sizeof(void *)));
     }
@@ -158,9 +160,12 @@ static void diag_merge_logs(struct rpc_call *call, struct admin_fanout_answers a
         qsort(answer.lines, count, sizeof(void *), diag_newest_first);
     for (size_t size = 0; answer.n_lines < count && answer.n_lines < limit; answer.n_lines++) {
         size += protobuf_c_message_get_packed_size(&answer.lines[answer.n_lines]->base);
-        if (size > DIAG_LINES_SIZE_MAX)
+        if (size > DIAG_LINES_SIZE_MAX ||
+            answer.lines[answer.n_lines]->time_us < answer.next_until_us)
             break;
     }
+    if (answer.n_lines < count)
+        answer.next_until_us = MAX(answer.next_until_us, answer.lines[answer.n_lines]->time_us);
     answer.n_silent_nodes = admin_fanout_silent(call, answers, &answer.silent_nodes);
     rpc_call_finish(call, &answer.base);
 }

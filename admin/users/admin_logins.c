@@ -101,6 +101,7 @@ static api_list *logins_find(struct rpc_call *call, const Admin__EndUser *user,
     }
     const size_t count = login_event_find(&query, &call->arena, &entries);
     list->has_more = count > max;
+    list->next_until_us = count > max ? entries[max].time_us : 0;
     list->events = arena_zeroed(&call->arena, (count + 1) * sizeof(void *));
     for (size_t i = 0; i < count && i < max; i++)
         list->events[list->n_events++] = logins_describe(call, &entries[i]);
@@ -142,8 +143,11 @@ void admin_logins_merge(struct rpc_call *call, api_list *list, const api_list *o
                                   other->n_throttles);
     qsort(list->events, list->n_events, sizeof(void *), logins_newest_first);
     list->has_more = list->has_more || other->has_more || list->n_events > max;
-    if (list->n_events > max)
-        list->n_events = max;
+    list->next_until_us = MAX(list->next_until_us, other->next_until_us);
+    if (list->n_events <= max)
+        return;
+    list->next_until_us = MAX(list->next_until_us, list->events[max]->time_us);
+    list->n_events = max;
 }
 
 /* ---- List ------------------------------------------------------------------------------- */
@@ -185,6 +189,7 @@ static void logins_list(struct rpc_call *call, const Admin__ListLoginsRequest *r
         (struct login_record_query){.text = request->user[0] && !user ? request->user : NULL,
                                     .network = request->address[0] ? &network : NULL,
                                     .is_failed_only = request->failed_only,
+                                    .until_us = request->until_us,
                                     .max = logins_limit(call)});
     admin_fanout_ask(call, &(struct admin_fanout){.done = logins_listed});
 }

@@ -426,6 +426,17 @@ def every_list_takes_a_page_size():
 
 
 @case
+def logins_and_log_lines_continue():
+    for user in ("alice", "bob", "carol"):
+        signed_in(central(), user).leave()
+    for path, key in (("/v1/logins", "events"), ("/v1/logs", "lines")):
+        whole = http("GET", f"{path}?limit=3")[key]
+        first = http("GET", f"{path}?limit=2&untilUs={whole[0]['timeUs']}")
+        second = http("GET", f"{path}?limit=1&untilUs={first['nextUntilUs']}")
+        expect(len(whole) == 3 and first[key] + second[key] == whole, whole, first, second)
+
+
+@case
 def a_room_comes_in_pages():
     http("POST", "/v1/rooms", {"room": "paged", "owner": "alice"})
     http("POST", "/v1/rooms/paged:affiliate", {"user": "bob", "affiliation": "member"})

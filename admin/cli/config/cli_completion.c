@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/cli/config/cli_completion.h"
-#include "proto/rpc/check_family.h"
 
 #include <stdio.h>
 #include <string.h>
+
+#include "proto/rpc/check_family.h"
 
 #define CLI_COMPLETION_GENERAL                                                                 \
     "--output --json --socket --node --cert --key --ca --timeout --consistent --help "         \

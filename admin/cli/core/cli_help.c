@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/cli/core/cli_help.h"
-#include "admin/cli/core/cli_words.h"
 
 #include <string.h>
+
+#include "admin/cli/core/cli_words.h"
 
 enum { HELP_COLUMN = 44, HELP_NOUN_WIDTH = 15 };
 

@@ -137,7 +137,8 @@ static bool record_matches(const struct login_record_query *q,
     bool is_named = !q->account || e->account[0];
     for (size_t i = 0; !is_named && e->name[0] && i < q->name_count; i++)
         is_named = strcasecmp(q->names[i], e->name) == 0;
-    return is_named && (!q->network || cidr_has(q->network, e->address)) &&
+    return is_named && (!q->until_us || e->time_us <= q->until_us) &&
+           (!q->network || cidr_has(q->network, e->address)) &&
            (!q->text || strcasestr(e->name, q->text) || strcasestr(e->account, q->text));
 }
 

@@ -58,6 +58,7 @@ struct login_record_query {
     size_t name_count;
     const char *text;           /* NULL, or a part of the name or the account */
     const struct cidr *network; /* NULL: any */
+    uint64_t until_us;          /* the latest time; 0: any */
     bool is_failed_only;
     size_t max;
 };

@@ -26,7 +26,7 @@ static void payloads_become_plain_text(void **state)
          "[RESOLVED] A"},
         {"other types", "{'text':1,'blocks':{},'attachments':[2],'alerts':[null]}", ""},
         {"only newlines", "{'text':'\\n\\n'}", ""},
-        {"NUL", "{'text':'a\\u0000'}", ""},
+        {"NUL", "{'text':'a\\u0000'}", "a\xef\xbf\xbd"},
         {"not UTF-8", "{'text':'\xff'}", ""},
         {"empty", "", ""},
     };

@@ -168,6 +168,7 @@ static void join_contact_group(void)
     Store__ContactGroupMember member = STORE__CONTACT_GROUP_MEMBER__INIT;
     Store__RosterSet add = STORE__ROSTER_SET__INIT;
     options.name = UNCONST("Sales");
+    options.directory = UNCONST("corporate");
     member.user = add.user = UNCONST(ALICE);
     c.id = add.contact_group = 7;
     c.options = &options;
