@@ -6,6 +6,7 @@
 #include "cluster/services/object/object_edit.h"
 #include "proto/rpc/object/kinds_directory.h"
 #include "proto/rpc/object/kinds_phone.h"
+#include "proto/rpc/object/object_rules.h"
 #include "replication/apply/refusal.h"
 #include "replication/read/read_removal.h"
 

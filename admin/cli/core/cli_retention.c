@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "presenced/admin/v1/retention.rpc.h"
+#include "proto/rpc/rpc_status.h"
 
 static void cli_retention_preview(struct cli_command *command,
                                   const Admin__PreviewRetentionRequest *request,

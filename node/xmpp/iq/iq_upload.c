@@ -28,6 +28,7 @@
 #include "replication/raft/command.h"
 #include "replication/raft/level.h"
 #include "replication/read/read.h"
+#include "replication/read/routing.h"
 
 #define UPLOAD_DAY_US (UINT64_C(86400) * 1000000)
 
