@@ -74,7 +74,8 @@ def perform(desk, steps):
         for node in desk.nodes:
             node.turn_clock(step)
         wait_for("the new time", lambda wanted=step: all(
-            abs(error_of(node, "logUs") - wanted) < 90 for node in desk.nodes), LIMIT_S)
+            abs(error_of(node, key) - wanted) < 90
+            for node in desk.nodes for key in ("logUs", "timeUs")), LIMIT_S)
     desk.audited |= desk.audit_records()
 
 

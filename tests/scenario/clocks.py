@@ -81,11 +81,11 @@ def is_paused(node):
 
 
 def step_all(nodes, seconds):
-    """Steps the clocks, and waits until the log follows."""
+    """Steps the clocks, and waits until the log and each node's own time follow."""
     for node in nodes:
         node.turn_clock(seconds)
-    wait_for("new time", lambda: all(abs(error_of(node, "logUs") - seconds) < 90
-                                     for node in nodes), LIMIT_S)
+    wait_for("new time", lambda: all(abs(error_of(node, key) - seconds) < 90
+                                     for node in nodes for key in ("logUs", "timeUs")), LIMIT_S)
 
 
 def archive(node):
