@@ -30,7 +30,10 @@ def navigation() -> list[dict[str, Any]]:
 
 def python_markdown(text: str) -> str:
     """Rewrites GitHub's Markdown. Python-Markdown needs a blank line before a list or table and
-    after an item of several blocks, and four spaces for each level of a list."""
+    after an item of several blocks, and four spaces for each level of a list. Code in a list must
+    be indented, not fenced."""
+    text = re.sub(r"(?ms)^ +```\w*\n(.*?)^ +```\n",
+                  lambda code: re.sub(r"(?m)^(?=.)", "    ", code[1]), text)
     lines: list[str] = []
     columns: list[int] = []  # where the text of each open list item begins
     is_fenced = False

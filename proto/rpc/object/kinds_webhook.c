@@ -2,12 +2,14 @@
 #include "proto/rpc/object/kinds_webhook.h"
 
 static const struct object_field webhook_fields[] = {
-    {"name", "The sender that readers see, followed by (webhook).", .max = 40},
+    {"name", "The sender that readers see, followed by (webhook).", .max = 40,
+     .section = "Target"},
     {"room", "The room that gets its messages. Give one of room, user and team.",
      .flags = OBJECT_COLUMN},
     {"user", "The user who gets its messages.", .flags = OBJECT_COLUMN | OBJECT_INDEXED},
     {"team", "The team whose members get its messages.", .flags = OBJECT_COLUMN},
-    {"enabled", "Whether it accepts messages.", .flags = OBJECT_COLUMN, .fallback = "true"},
+    {"enabled", "Whether it accepts messages.", .flags = OBJECT_COLUMN, .fallback = "true",
+     .section = "Advanced"},
     {"per_minute", "The requests that each node accepts in a minute.", .min = 1, .max = 6000,
      .fallback = "60"},
     {"replace_url", "Makes a new secret URL. The old one stops working.",
