@@ -427,7 +427,8 @@ def every_list_takes_a_page_size():
 
 @case
 def logins_and_log_lines_continue():
-    for user in ("alice", "bob", "carol"):
+    for user in ("first", "second", "third"):
+        central().add_users(user)
         signed_in(central(), user).leave()
     for path, key in (("/v1/logins", "events"), ("/v1/logs", "lines")):
         whole = http("GET", f"{path}?limit=3")[key]
