@@ -329,6 +329,23 @@ static void worker_call_peer(struct message *call, void *owner)
                          CONTAINER_OF(call, struct remote_call, message));
 }
 
+static int worker_listen_all(struct worker *w, struct strbuf *why)
+{
+    const struct node_config *node = w->config.node;
+    int rc = 0;
+    const struct node_config_listener *const wheres[C2S_LISTENER_COUNT + 1] = {
+        [C2S_LISTENER_STARTTLS] = &node->listeners.xmpp,
+        [C2S_LISTENER_TLS] = &node->listeners.xmpps,
+        [C2S_LISTENER_WEB] = &node->listeners.web,
+        [C2S_LISTENER_COUNT] = &node->listeners.component};
+    for (int i = 0; i <= C2S_LISTENER_COUNT && rc == 0; i++)
+        rc = worker_listen(w, &w->ports[i], wheres[i], (enum c2s_listener_kind)i, why);
+    if (rc == 0 && node->kind == NODE_CONFIG_CENTRAL)
+        rc = worker_listen(w, &w->public_port, &node->listeners.public_web, C2S_LISTENER_WEB,
+                           why);
+    return rc;
+}
+
 static void worker_opened(void *arg)
 {
     struct worker *w = arg;
@@ -389,16 +406,8 @@ static void worker_opened(void *arg)
             peering_service_listener_loop(w->config.im), worker_call_peer};
         w->federation = federation_service_open(w->config.im, w->config.index, node, &settings);
     }
-    const struct node_config_listener *const wheres[C2S_LISTENER_COUNT + 1] = {
-        [C2S_LISTENER_STARTTLS] = &node->listeners.xmpp,
-        [C2S_LISTENER_TLS] = &node->listeners.xmpps,
-        [C2S_LISTENER_WEB] = &node->listeners.web,
-        [C2S_LISTENER_COUNT] = &node->listeners.component};
-    for (int i = 0; i <= C2S_LISTENER_COUNT && rc == 0; i++)
-        rc = worker_listen(w, &w->ports[i], wheres[i], (enum c2s_listener_kind)i, &why);
-    if (rc == 0 && node->kind == NODE_CONFIG_CENTRAL)
-        rc = worker_listen(w, &w->public_port, &node->listeners.public_web, C2S_LISTENER_WEB,
-                           &why);
+    if (rc == 0)
+        rc = worker_listen_all(w, &why);
     if (rc == 0)
         worker_follow_admission(w);
     w->config.opened(w, rc, strbuf_span(&why).ptr, w->config.arg);

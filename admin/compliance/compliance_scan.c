@@ -262,6 +262,17 @@ struct compliance_scan compliance_scan_new(struct replica *replica, uint64_t fir
     return (struct compliance_scan){.first = first, .next = first, .end = end};
 }
 
+/* Reads a source's current row. Returns 1 for a row of the record that has expired, or 0. */
+static int scan_take(const struct statedb_view *view, const struct scan_source *at,
+                     bool is_recorded, uint64_t before_us, struct arena *arena,
+                     struct compliance_message *ret_message)
+{
+    const int rc = scan_envelope(is_recorded, at->position, at->value, arena, ret_message);
+    return rc == 0 && is_recorded
+               ? read_compliance_is_expired(view, ret_message->record, at->position, before_us)
+               : rc;
+}
+
 int compliance_scan_run(struct compliance_scan *scan, const struct compliance_query *query,
                         uint64_t duration_ms, compliance_scan_fn each, void *arg)
 {
@@ -287,10 +298,7 @@ int compliance_scan_run(struct compliance_scan *scan, const struct compliance_qu
         if (!at->scan || (n % SCAN_CLOCK_ROWS == 0 && monoclock_ms() >= until_ms))
             return 0;
         arena_reset(&arena);
-        rc = scan_envelope(at == &record, at->position, at->value, &arena, &c);
-        if (rc == 0 && c.record)
-            rc = read_compliance_is_expired(query->view, c.record, at->position,
-                                            hidden.before_us);
+        rc = scan_take(query->view, at, at == &record, hidden.before_us, &arena, &c);
         if (rc == 1) { /* an archive may still have the message */
             rc = source_next(&record);
             continue;

@@ -191,6 +191,7 @@ static const Store__Origin *applier_room_origin(const Store__Command *c)
 }
 
 /* The session that requested the command, or NULL. */
+/* NOLINTNEXTLINE(readability-function-size): it names each command, so that none is missed */
 static const Store__Origin *applier_origin(const Store__Command *c)
 {
     switch (c->body_case) {
