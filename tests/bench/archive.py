@@ -391,7 +391,7 @@ def parse():
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("part", nargs="*", choices=[*PARTS, []])
     parser.add_argument("--messages", type=int, default=2_000_000)
-    parser.add_argument("--rounds", type=int, default=3, help="for the parts `integrity` and `undo`")
+    parser.add_argument("--rounds", type=int, default=3, help="for `integrity` and `undo`")
     parser.add_argument("--users", type=int, default=5000)
     parser.add_argument("--sides", nargs="+", choices=[CURRENT, *regression.WITH_TARGETS],
                         help="for the part `large`; by default this tree and --release")
