@@ -30,7 +30,7 @@ enum { DELETION_PAGE_MAX = 1000 };
 
 enum deletion_holder { DELETION_NOBODY, DELETION_OTHER, DELETION_RESTORED };
 
-/* Who has a name now. */
+/* The current holder of a name. */
 static enum deletion_holder deletion_holder(const struct statedb_view *view,
                                             Store__RemovalSubject__Kind kind, const char *name)
 {

@@ -155,7 +155,7 @@ static bool remote_input_defer(const struct remote_input *op, int rc)
     return true;
 }
 
-/* Returns false if it has failed for good. */
+/* Returns false if it has failed permanently. */
 static bool remote_input_propose(struct remote_input *op)
 {
     struct im_worker *w = op->queue->worker;

@@ -60,7 +60,7 @@ static Store__RemovalPart *save_own(struct apply *a, struct removal *r,
     return save_part(a, r, kind, r->row->subject, NULL);
 }
 
-/* Whose rows mention a name, as the keys of the list. */
+/* The keys of the list are the users or rooms whose rows refer to the name. */
 static struct apply_list save_mentions(struct apply *a, struct span named,
                                        enum keyspace_mention what, size_t max)
 {

@@ -34,5 +34,5 @@ void apply_contact_group_name_changed(struct apply *a, struct span user);
  * presence. */
 void apply_contact_group_follow(struct apply *a, const char *team, const Store__TeamRow *row,
                                 char *const *users, size_t count);
-/* Deletes the empty group of a team that is gone for good. */
+/* Deletes the empty group of a team that was permanently removed. */
 void apply_contact_group_discard(struct apply *a, const Store__TeamRow *row);
