@@ -109,7 +109,7 @@ static struct time_finding time_judge_expiry(const struct time_state *s, struct 
         "clock.confirmed", is_suspect ? CHECK_REPORT_WARN : CHECK_REPORT_PASS,
         time_sentence(arena, "the time has jumped ahead by", s->jump_us,
                       "(a clock was set, or the cluster was off); deletion by age disregards "
-                      "that for now"),
+                      "that for a day"),
         is_suspect ? "if the clocks are wrong, correct them within a day" : NULL};
 }
 
