@@ -9,11 +9,13 @@
 #include "node/im/core/im_commit.h"
 #include "node/im/core/im_worker.h"
 #include "node/im/remote/remote_domain.h"
-#include "node/im/remote/remote_outbox.h"
-#include "node/xmpp/core/stream_channel.h"
 #include "replication/apply/peer/apply_component.h"
+#include "replication/apply/peer/apply_outbox.h"
 #include "replication/apply/refusal.h"
 #include "replication/raft/command.h"
+#include "replication/raft/level.h"
+#include "replication/read/read.h"
+#include "replication/read/read_node.h"
 #include "replication/read/read_peer.h"
 #include "replication/replica.h"
 
@@ -25,22 +27,92 @@ enum {
 
 #define COMPONENT_QUEUE_PING_ID "presenced-delivery"
 
+struct component_position {
+    uint64_t queue, inbox; /* of an item, and the log index of a message */
+};
+
 struct component_queue {
     struct im_worker *worker;
     const char *domain;
-    struct stream_channel *channel;
+    void (*write)(void *arg, struct span stanzas); /* NULL: closed */
+    void *arg;
     struct wakeup *wakeup; /* NULL: only the tick reads the queue */
     struct wheel_timer tick;
-    uint64_t id, position; /* of the queue, and of the last item written */
-    uint64_t read_at;      /* the log index at which nothing was left */
-    uint64_t confirmed;    /* the last position that the component has read */
-    struct remote_outbox *outbox;
-    struct {
-        uint64_t position, index;
-        bool is_sent;
-    } ping;           /* what its answer confirms */
-    bool is_trimming; /* a proposal is in flight */
+    uint64_t id;
+    uint64_t read_at; /* the log index at which nothing was left */
+    struct component_position written, pinged, confirmed, trimming, trimmed;
+    bool is_pinging, is_trimming; /* an answer is awaited */
+    bool is_inbox_done;           /* it gets no more messages */
 };
+
+static void component_queue_trimmed(int rc, const Store__Result *result, void *arg);
+
+/* Removes what the component has read. One proposal is in flight, so under load it covers many
+ * items. */
+static void component_queue_trim(struct component_queue *q)
+{
+    Store__PeerChange change = STORE__PEER_CHANGE__INIT;
+    Store__GateProgress inbox = STORE__GATE_PROGRESS__INIT, *inboxes[] = {&inbox};
+    Store__Progress progress = STORE__PROGRESS__INIT;
+
+    if (!im_worker_settings(q->worker)->pings_components)
+        q->confirmed = q->written;
+    if (q->is_trimming || q->worker->is_closing)
+        return;
+    q->trimming = q->trimmed;
+    if (q->trimmed.inbox < q->confirmed.inbox) {
+        inbox.domain = UNCONST(q->domain);
+        inbox.last = q->trimming.inbox = q->confirmed.inbox;
+        progress.gates = inboxes;
+        progress.n_gates = 1;
+        q->is_trimming = true;
+        im_commit(q->worker, STORE_COMMAND(PROGRESS, progress, &progress),
+                  component_queue_trimmed, q);
+    } else if (q->trimmed.queue < q->confirmed.queue) {
+        change.step = STORE__PEER_CHANGE__STEP__FEDERATION_DONE;
+        change.peer_id = q->id;
+        change.position = q->trimming.queue = q->confirmed.queue;
+        q->is_trimming = true;
+        im_commit(q->worker, STORE_COMMAND(PEER_CHANGE, peer_change, &change),
+                  component_queue_trimmed, q);
+    }
+}
+
+static void component_queue_trimmed(int rc, const Store__Result *result, void *arg)
+{
+    struct component_queue *q = arg;
+
+    q->is_trimming = false;
+    if (rc == 0 && !result->has_more)
+        q->trimmed = q->trimming;
+    if (!q->write)
+        free(q);
+    else if (rc == 0) /* otherwise the next tick tries again */
+        component_queue_trim(q);
+}
+
+static void component_queue_read_inbox(struct component_queue *q, struct strbuf *out)
+{
+    const struct statedb_view *view = im_view(q->worker->im);
+    const bool is_final = read_node_has_level(view, LEVEL_COMPONENT_ROOMS);
+    Peering__Item item = PEERING__ITEM__INIT;
+    int rc = 0;
+
+    READ_EACH (read_inbox, it, view, span_text(q->domain), q->written.inbox, &rc) {
+        READ_OWNED Store__MessageRow *row = NULL;
+        if (out->size >= COMPONENT_QUEUE_BATCH_SIZE || read_message(view, it.index, &row) < 0)
+            return;
+        q->written.inbox = it.index;
+        if (!row)
+            continue;
+        Peering__Stanza stanza = apply_outbox_stanza_of_row(row);
+        item.body_case = PEERING__ITEM__BODY_STANZA;
+        item.stanza = &stanza;
+        item.position = row->stamp_us;
+        federation_render_item(view, &item, out);
+    }
+    q->is_inbox_done = is_final && rc >= 0;
+}
 
 void component_queue_flush(struct component_queue *q)
 {
@@ -49,84 +121,55 @@ void component_queue_flush(struct component_queue *q)
     const struct im *im = q->worker->im;
     const uint64_t applied = replica_applied(im_replica(im));
 
-    if (applied == q->read_at)
+    if (applied == q->read_at ||
+        remote_domain_where(q->worker, span_text(q->domain)) != im->config.node_id)
         return;
+    if (!q->is_inbox_done)
+        component_queue_read_inbox(q, &out);
     const Store__PeerQueueRow *row = read_peer_queue(im_view(im), q->id, &arena);
-    if (!row || row->count == 0 || row->last <= q->position) {
+    if (q->is_inbox_done && row && row->count > 0 && row->last > q->written.queue)
+        READ_EACH (read_peer_outbox, it, im_view(im), q->id,
+                   MAX(q->written.queue, row->trimmed), &arena, NULL) {
+            federation_render_item(im_view(im), it.row->item, &out);
+            q->written.queue = it.row->item->position;
+            if (out.size >= COMPONENT_QUEUE_BATCH_SIZE)
+                break;
+        }
+    if (out.size < COMPONENT_QUEUE_BATCH_SIZE)
         q->read_at = applied;
-        return;
-    }
-    if (remote_domain_where(q->worker, span_text(q->domain)) != im->config.node_id)
-        return;
-    READ_EACH (read_peer_outbox, it, im_view(im), q->id, MAX(q->position, row->trimmed), &arena,
-               NULL) {
-        federation_render_item(im_view(im), it.row->item, &out);
-        q->position = it.row->item->position;
-        if (out.size >= COMPONENT_QUEUE_BATCH_SIZE)
-            break;
-    }
     if (out.size)
-        stream_channel_write(q->channel, 0, strbuf_span(&out));
+        q->write(q->arg, strbuf_span(&out));
 }
 
 static void component_queue_woken(uint64_t applied, void *arg)
 {
     (void)applied;
     component_queue_flush(arg);
-}
-
-static void component_queue_trimmed(int rc, const Store__Result *result, void *arg)
-{
-    struct component_queue *q = arg;
-    (void)rc; /* the next tick tries again */
-    (void)result;
-
-    q->is_trimming = false;
-    if (!q->channel)
-        free(q);
-}
-
-static void component_queue_trim(struct component_queue *q)
-{
-    CLEANUP(arena_done) struct arena arena = {0};
-    const Store__PeerQueueRow *row = read_peer_queue(im_view(q->worker->im), q->id, &arena);
-    Store__PeerChange change = STORE__PEER_CHANGE__INIT;
-
-    if (!row || row->trimmed >= q->confirmed || q->is_trimming || q->worker->is_closing)
-        return;
-    change.step = STORE__PEER_CHANGE__STEP__FEDERATION_DONE;
-    change.peer_id = q->id;
-    change.position = q->confirmed;
-    q->is_trimming = true;
-    im_commit(q->worker, STORE_COMMAND(PEER_CHANGE, peer_change, &change),
-              component_queue_trimmed, q);
+    component_queue_trim(arg);
 }
 
 static void component_queue_ping(struct component_queue *q)
 {
     CLEANUP(strbuf_done) struct strbuf out = {0};
-    const struct im *im = q->worker->im;
 
-    if (q->ping.is_sent ||
-        (q->position <= q->confirmed && q->outbox->handed_to <= q->outbox->confirmed_to))
+    if (q->is_pinging ||
+        (q->written.queue == q->confirmed.queue && q->written.inbox == q->confirmed.inbox))
         return;
-    q->ping.position = q->position;
-    q->ping.index = q->outbox->handed_to;
-    q->ping.is_sent = true;
+    q->pinged = q->written;
+    q->is_pinging = true;
     strbuf_printf(&out,
                   "<iq type='get' id='" COMPONENT_QUEUE_PING_ID "' from='%.*s' to='%s'>"
                   "<ping xmlns='urn:xmpp:ping'/></iq>",
-                  SPAN_ARG(im_domain(im)), q->domain);
-    stream_channel_write(q->channel, 0, strbuf_span(&out));
+                  SPAN_ARG(im_domain(q->worker->im)), q->domain);
+    q->write(q->arg, strbuf_span(&out));
 }
 
 bool component_queue_answered(struct component_queue *q, struct span id)
 {
-    if (!q->ping.is_sent || !span_is(id, COMPONENT_QUEUE_PING_ID))
+    if (!q->is_pinging || !span_is(id, COMPONENT_QUEUE_PING_ID))
         return false;
-    q->ping.is_sent = false;
-    q->confirmed = MAX(q->confirmed, q->ping.position);
-    remote_outbox_confirm(q->outbox, q->ping.index);
+    q->is_pinging = false;
+    q->confirmed = q->pinged;
     component_queue_trim(q);
     return true;
 }
@@ -136,25 +179,21 @@ static void component_queue_ticked(struct wheel_timer *timer, void *arg)
 {
     struct component_queue *q = arg;
 
-    const bool pings = im_worker_settings(q->worker)->pings_components;
-    q->confirmed = pings ? q->confirmed : q->position;
-    component_queue_trim(q);
-    component_queue_flush(q);
-    if (pings)
-        component_queue_ping(q);
+    component_queue_woken(0, q);
+    component_queue_ping(q);
     loop_timer_after(q->worker->loop, timer, COMPONENT_QUEUE_TICK_MS);
 }
 
 struct component_queue *component_queue_open(struct im_worker *w, const char *domain,
-                                             struct stream_channel *channel,
-                                             struct remote_outbox *outbox)
+                                             void (*write)(void *arg, struct span stanzas),
+                                             void *arg)
 {
     struct component_queue *q = mem_zeroed(1, sizeof(*q));
 
     *q = (struct component_queue){.worker = w,
                                   .domain = domain,
-                                  .channel = channel,
-                                  .outbox = outbox,
+                                  .write = write,
+                                  .arg = arg,
                                   .tick = {.expired = component_queue_ticked, .arg = q},
                                   .id = apply_component_queue(span_text(domain))};
     if (wakeup_open(w->loop, component_queue_woken, q, &q->wakeup) == 0)
@@ -170,8 +209,7 @@ void component_queue_close(struct component_queue *q)
         replica_unlisten(im_replica(q->worker->im), q->wakeup);
         wakeup_close(q->wakeup);
     }
-    q->outbox->handed_to = q->outbox->confirmed_to;
-    q->channel = NULL;
+    q->write = NULL;
     if (!q->is_trimming)
         free(q);
 }

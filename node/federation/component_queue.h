@@ -2,6 +2,9 @@
 /* Writes the replicated queue of a component (apply_component.h) to its active connection.
  * Delivery is at least once: the next connection may get the last items again.
  *
+ * Below command level 4, users' messages are in the inbox of the component's domain instead.
+ * They are written first, also after the upgrade.
+ *
  * Threads: the given worker. */
 #pragma once
 
@@ -9,15 +12,13 @@
 
 struct component_queue;
 struct im_worker;
-struct remote_outbox;
-struct stream_channel;
 
 enum { COMPONENT_QUEUE_AWAY_MS = 60000 };
 
 /* w: the domain's worker. The rest is borrowed until it is closed. */
 struct component_queue *component_queue_open(struct im_worker *w, const char *domain,
-                                             struct stream_channel *channel,
-                                             struct remote_outbox *outbox);
+                                             void (*write)(void *arg, struct span stanzas),
+                                             void *arg);
 void component_queue_close(struct component_queue *q);
 
 /* Writes the new items. Call it before writing any other stanza, which must not overtake them.
@@ -25,7 +26,7 @@ void component_queue_close(struct component_queue *q);
 void component_queue_flush(struct component_queue *q);
 
 /* Takes the ID of the component's result or error. Returns whether it answers the ping by which
- * this queue and the outbox learn what the component has read (xmpp.component_ping). */
+ * the queue learns what the component has read (xmpp.component_ping). */
 bool component_queue_answered(struct component_queue *q, struct span id);
 
 /* Call regularly on one worker. The leader removes the occupants of components that have been

@@ -28,7 +28,6 @@
 #include "node/xmpp/iq/iq_upload.h"
 #include "proto/auth/address.h"
 #include "proto/xml/xml_writer.h"
-#include "proto/xmpp/core/delay.h"
 #include "proto/xmpp/core/disco.h"
 #include "proto/xmpp/core/stanza_id.h"
 #include "proto/xmpp/core/xmpp_ns.h"
@@ -36,8 +35,6 @@
 #include "proto/xmpp/im/message_class.h"
 #include "proto/xmpp/im/presence_stanza.h"
 #include "proto/xmpp/stream/stream_error.h"
-
-enum { COMPONENT_LATE_US = 5 * 1000 * 1000 }; /* older messages get a delay element */
 
 struct component_session {
     struct message message; /* carries the session to its worker */
@@ -66,6 +63,12 @@ static void component_write(const struct component_session *f, const struct strb
     stream_channel_write(f->channel, 0, strbuf_span(out));
 }
 
+static void component_write_queued(void *arg, struct span stanzas)
+{
+    const struct component_session *f = arg;
+    stream_channel_write(f->channel, 0, stanzas);
+}
+
 static void component_detach(struct component_session *f)
 {
     component_queue_close(STEAL(f->queue));
@@ -92,11 +95,7 @@ static void component_packet(void *arg, const struct packet *p, const char *reas
     } else if (p->room.size && !packet_is_message(p)) { /* an occupant's IQ */
         (void)federation_render_packet(p, NULL, &out);
     } else {
-        struct xml_node *n = xmpp_render_plain(&arena, p, p->from);
-        if (p->index && p->kind != PACKET_GROUPCHAT &&
-            p->stamp_us + COMPONENT_LATE_US < monoclock_wall_us())
-            delay_add(&arena, n, im_domain(f->im), p->stamp_us);
-        xml_writer_node(&out, n, SPAN(XMPP_NS_CLIENT));
+        xml_writer_node(&out, xmpp_render_plain(&arena, p, p->from), SPAN(XMPP_NS_CLIENT));
     }
     component_write(f, &out);
 }
@@ -203,8 +202,8 @@ static void component_show(const struct component_stanza *in)
     presence_unref(p);
 }
 
-/* Treats a message that is stored, and all traffic of rooms, like another server's. Returns
- * false for any other stanza, and while a node of an earlier release is a member. */
+/* Treats stored messages, subscription stanzas and all traffic of rooms, like another server's.
+ * Returns false for any other stanza, and while a node of an earlier release is a member. */
 static bool component_federate(const struct component_stanza *from)
 {
     struct im *im = from->component->im;
@@ -223,9 +222,8 @@ static bool component_federate(const struct component_stanza *from)
     Store__PeerLimits limits = STORE__PEER_LIMITS__INIT;
     uint8_t secret[APPLY_ROOM_SECRET_SIZE];
 
-    const bool is_stored = in.to.local.size && im_is_local(im, in.stanza.to) &&
-                           !presence_stanza_is_subscription(in.stanza.type) &&
-                           federation_input_is_durable(&in);
+    const bool is_stored =
+        in.to.local.size && im_is_local(im, in.stanza.to) && federation_input_is_durable(&in);
     if (!queue || !(is_stored || rooms_is(im, in.stanza.to)) ||
         !remote_presence_queues_rooms(im, in.stanza.from))
         return false;
@@ -240,7 +238,8 @@ static bool component_federate(const struct component_stanza *from)
     change.step = STORE__PEER_CHANGE__STEP__FEDERATION_RECEIVE;
     change.item = result.item;
     change.limits = &limits;
-    remote_input_federated(queue, address_bare(&in.to), &change, peering_stanza_refused);
+    remote_input_federated(queue, address_bare(&in.to), in.stanza.id, &change,
+                           peering_stanza_refused);
     return true;
 }
 
@@ -382,7 +381,7 @@ static void component_arrived(struct message *message, void *owner)
     f->remote = remote_domain_open(im_worker_of(f->im, span_text(f->domain)),
                                    span_text(f->domain), &component_frontend, f);
     f->queue = component_queue_open(im_worker_of(f->im, span_text(f->domain)), f->domain,
-                                    f->channel, remote_domain_outbox(f->remote));
+                                    component_write_queued, f);
 }
 
 static void component_rejected(struct message *message)

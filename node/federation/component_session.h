@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Component session (XEP-0114): translates between a component's stanzas and the IM core. It is
  * the upper end of a stream channel (stream_channel.h) from the connection (component.h), and
- * opens the connection of its domain (node/im/remote/remote_domain.h). Stored messages and the
- * traffic of rooms take the path of federation (federation_input.h).
+ * opens the connection of its domain (node/im/remote/remote_domain.h). Stored messages,
+ * subscription stanzas and the traffic of rooms take the path of federation
+ * (federation_input.h).
  *
  * Threads: component_session_start() on the connection's loop; the rest on the domain's
  * worker. */

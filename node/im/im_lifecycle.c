@@ -88,7 +88,6 @@ static void im_worker_closed(struct message *m, void *owner)
     final_count_done(&w->final_counts);
     recent_changes_done(&w->recent);
     hashmap_done(&w->rooms);
-    remote_domain_stop(w);
     remote_presence_done(w);
     remote_peer_done(w);
     room_catchup_log_done(&w->absences);

@@ -25,7 +25,7 @@ void apply_setting_set(struct apply *a, const Store__SettingSet *c)
     const struct span domain =
         removes_component ? span_text(c->name + strlen(ROUTING_SETTING)) : SPAN_NONE;
     if (removes_component) /* while the setting still identifies its occupants */
-        apply_federation_drop_component(a, apply_component_queue(domain));
+        apply_federation_drop_component(a, apply_component_queue(domain), true);
 
     const struct read_grace grace = apply_grace(a);
     Store__SettingRow row = STORE__SETTING_ROW__INIT;

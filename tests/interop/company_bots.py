@@ -4,8 +4,10 @@
 
 import contextlib
 import functools
+import os
 import pathlib
 import re
+import signal
 import socket
 import subprocess
 import sys
@@ -112,7 +114,8 @@ def start_gateway(started, node):
 
 @case
 def biboumi_loses_no_message_in_a_failover():
-    """Alice's node is the leader. Pat speaks on IRC before, during and after its failure."""
+    """Alice's node is the leader. Pat speaks on IRC before, during and after its failure.
+    Then biboumi's own node hangs, is killed and starts again, while Alice speaks."""
     def say(numbers):
         pat.sendall("".join(f"PRIVMSG #ops :{n}\r\n" for n in numbers).encode())
 
@@ -152,6 +155,20 @@ def biboumi_loses_no_message_in_a_failover():
         alice_reads(range(10, 60))
         alice.send("<message to='#ops@irc.test' type='groupchat'><body>all here</body></message>")
         pat_reads("all here")
+
+        leader.spawn()
+        cluster.wait_well()
+        spare.ctl("setting", "set", "xmpp.component_ping", "true")
+        os.kill(gateway.process.pid, signal.SIGSTOP)
+        alice.send("".join(f"<message to='#ops@irc.test' type='groupchat'><body>line {n}.</body>"
+                           "</message>" for n in range(10)))
+        alice.ask("<ping xmlns='urn:xmpp:ping'/>")
+        gateway.kill()
+        gateway.spawn()
+        for n in range(10):
+            pat_reads(f"line {n}.")
+        say(range(60, 70))
+        alice_reads(range(60, 70))
 
 
 if __name__ == "__main__":

@@ -6,9 +6,11 @@
  *     P alice@d.example/a x@gate.test available    presence: sender, recipient and type */
 #pragma once
 
+#include "node/federation/component_queue.h"
 #include "node/im/core/im_worker.h"
 #include "node/im/remote/remote_domain.h"
 #include "node/im/remote/remote_presence.h"
+#include "proto/xml/xml_reader.h"
 #include "tests/support/imcluster.h"
 
 #define GATE    "gate.test"
@@ -17,13 +19,39 @@
 struct outsider {
     struct imworld *w;
     struct remote_domain *remote;
+    struct component_queue *queue;
     struct strbuf heard; /* lines not yet consumed; the first byte is a newline */
     bool is_replaced;
 };
 
+static inline void outsider_queued(void *arg, struct span stanzas)
+{
+    static const char *const kinds[][2] = {{"subscribe", "ask"},
+                                           {"subscribed", "grant"},
+                                           {"unsubscribe", "cancel"},
+                                           {"unsubscribed", "deny"}};
+    CLEANUP(arena_done) struct arena arena = {0};
+    const struct xml_reader_limits limits = xml_reader_limits_rewritten(stanzas.size);
+    struct outsider *o = arg;
+    struct xml_node *all = NULL;
+
+    assert_int_equal(xml_reader_fragment(stanzas, SPAN("jabber:client"), &limits, &arena, &all),
+                     0);
+    for (const struct xml_node *n = all->first_child; n; n = n->next) {
+        const struct span from = xml_node_attr(n, "from"), text = xml_node_text(n, &arena);
+        if (span_is(n->name, "message"))
+            strbuf_printf(&o->heard, "M %.*s %.*s\n", SPAN_ARG(from), SPAN_ARG(text));
+        for (size_t i = 0; i < COUNT_OF(kinds); i++)
+            if (span_is(xml_node_attr(n, "type"), kinds[i][0]))
+                strbuf_printf(&o->heard, "P %.*s %.*s %s\n", SPAN_ARG(from),
+                              SPAN_ARG(xml_node_attr(n, "to")), kinds[i][1]);
+    }
+}
+
 static inline void outsider_packet(void *arg, const struct packet *p, const char *reason)
 {
     struct outsider *o = arg;
+    component_queue_flush(o->queue);
     strbuf_printf(&o->heard, "M %.*s %.*s%s%s\n", SPAN_ARG(p->from), SPAN_ARG(p->body),
                   reason ? " " : "", reason ? reason : "");
 }
@@ -33,6 +61,7 @@ static inline void outsider_presence(void *arg, const struct presence *p)
     static const char *const kinds[PRESENCE_KINDS] = {
         "available", "unavailable", "ask", "grant", "cancel", "deny", "error", "probe"};
     struct outsider *o = arg;
+    component_queue_flush(o->queue);
     strbuf_printf(&o->heard, "P %.*s %.*s %s\n", SPAN_ARG(p->from), SPAN_ARG(p->to),
                   kinds[p->kind]);
 }
@@ -56,12 +85,14 @@ static inline void outsider_open(struct outsider *o, struct imworld *w)
                                                         .replaced = outsider_replaced};
     *o = (struct outsider){.w = w};
     strbuf_add_byte(&o->heard, '\n');
+    o->queue = component_queue_open(im_worker_of(w->im, SPAN(GATE)), GATE, outsider_queued, o);
     o->remote = remote_domain_open(im_worker_of(w->im, SPAN(GATE)), SPAN(GATE), &front, o);
 }
 
 static inline void outsider_close(struct outsider *o)
 {
     remote_domain_close(o->remote);
+    component_queue_close(o->queue);
     strbuf_done(&o->heard);
     *o = (struct outsider){0};
 }

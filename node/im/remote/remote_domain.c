@@ -12,7 +12,6 @@
 #include "node/im/message/delivery.h"
 #include "node/im/presence/availability.h"
 #include "node/im/remote/remote_input.h"
-#include "node/im/remote/remote_outbox.h"
 #include "node/im/remote/remote_peer.h"
 #include "node/im/remote/remote_presence.h"
 #include "replication/read/read.h"
@@ -26,10 +25,8 @@ struct remote_domain_place {
         uint64_t id, epoch;
     } nodes[REMOTE_DOMAIN_NODES_MAX]; /* the nodes with a connection; id 0: free slot */
     struct remote_input_queue ops;    /* from the connection */
-    struct remote_outbox queue;       /* to the connection */
     bool is_held;
     bool is_reached; /* some node has a connection */
-    bool is_serving; /* this node's connection is the active one */
 };
 
 struct remote_domain {
@@ -53,7 +50,6 @@ void remote_domain_each(const struct im *im, bool (*each)(struct span domain, vo
 
 static void remote_domain_counted(void *arg);
 static void remote_domain_pass(void *arg, struct actor_msg *n);
-static void remote_domain_hand(void *arg, const struct packet *p);
 
 static struct remote_domain_place *remote_domain_place(struct im_worker *w, struct span domain)
 {
@@ -65,9 +61,6 @@ static struct remote_domain_place *remote_domain_place(struct im_worker *w, stru
                                                  .pass = remote_domain_pass,
                                                  .counted = remote_domain_counted,
                                                  .arg = place};
-        remote_outbox_open(&place->queue, w, place->domain);
-        place->queue.hand = remote_domain_hand;
-        place->queue.arg = place;
         (void)hashmap_set(&w->remote_places, span_text(place->domain), place);
     }
     return place;
@@ -133,15 +126,12 @@ static void remote_domain_changed(struct im_worker *w, struct remote_domain_plac
                                   uint64_t opened_at)
 {
     const uint64_t node = remote_domain_node(w, place);
-    const bool was_reached = place->is_reached, was_serving = place->is_serving;
+    const bool was_reached = place->is_reached;
     place->is_reached = node != 0;
-    place->is_serving = node == w->im->config.node_id;
     if (remote_domain_is_peer(place->domain))
         return;
     if (opened_at || place->is_reached != was_reached)
         remote_presence_notify(w->im, span_text(place->domain), opened_at, place->is_reached);
-    if (place->is_serving && !was_serving)
-        remote_outbox_begin(&place->queue);
 }
 
 void remote_domain_peers_changed(struct im_worker *w)
@@ -289,28 +279,16 @@ void remote_domain_relay(struct im_worker *w, uint64_t peer, struct packet *p,
     actor_msg_send(w, n);
 }
 
-static void remote_domain_hand(void *arg, const struct packet *p)
+void remote_domain_row(struct im_worker *w, const Store__FeedRow *row)
 {
-    const struct remote_domain *remote = ((const struct remote_domain_place *)arg)->here;
-    remote->frontend->packet(remote->arg, p, NULL);
-}
-
-void remote_domain_row(struct im_worker *w, uint64_t index, const Store__FeedRow *row,
-                       const Store__MessageRow *message)
-{
-    struct remote_domain_place *place =
+    const struct remote_domain_place *place =
         hashmap_find(&w->remote_places, routing_domain(span_text(row->user)));
-    if (!place || !place->is_serving)
+    if (row->kind != STORE__FEED_ROW__KIND__SUBSCRIPTION || !place || !place->here ||
+        remote_domain_node(w, place) != w->im->config.node_id)
         return;
-    struct packet *p = message ? packet_of_row(message, index) : NULL;
-    struct presence *asked = row->kind == STORE__FEED_ROW__KIND__SUBSCRIPTION
-                                 ? presence_of_row(row, span_text(row->user))
-                                 : NULL;
-    if (p)
-        remote_outbox_put(&place->queue, p);
+    struct presence *asked = presence_of_row(row, span_text(row->user));
     if (asked)
         place->here->frontend->presence(place->here->arg, asked);
-    packet_unref(p);
     presence_unref(asked);
 }
 
@@ -424,11 +402,6 @@ struct remote_input_queue *remote_domain_input(struct remote_domain *g)
     return g->worker->is_open && !g->worker->is_closing ? &g->place->ops : NULL;
 }
 
-struct remote_outbox *remote_domain_outbox(struct remote_domain *g)
-{
-    return &g->place->queue;
-}
-
 void remote_domain_send_presence(struct remote_domain *g, struct presence *p)
 {
     struct im_worker *w = g->worker;
@@ -459,7 +432,6 @@ struct remote_domain *remote_domain_open(struct im_worker *w, struct span domain
     place->here = g;
     if (former && former->frontend->replaced)
         former->frontend->replaced(former->arg);
-    place->is_serving = false; /* so that this connection gets the backlog */
     remote_domain_notify_place(w, 0, place);
     remote_domain_changed(w, place, w->im->config.node_id);
     if (place->is_held)
@@ -475,13 +447,6 @@ void remote_domain_close(struct remote_domain *g)
         remote_domain_changed(g->worker, g->place, 0);
     }
     free(g);
-}
-
-void remote_domain_stop(struct im_worker *w)
-{
-    void *value = NULL;
-    for (size_t position = 0; hashmap_next(&w->remote_places, &position, NULL, &value);)
-        remote_outbox_done(&((struct remote_domain_place *)value)->queue);
 }
 
 void remote_domain_done(struct im_worker *w)

@@ -9,7 +9,7 @@
  * connection, as it is to sessions.
  *
  * Archived messages and subscription stanzas reach a connection through the log, so they can
- * come from any node and arrive only once committed (remote_outbox.h). Stanzas for an
+ * come from any node and arrive only once committed (component_queue.h). Stanzas for an
  * unreachable domain are refused with remote-server-timeout. Messages from a connection to
  * local users are stored like any others (remote_input.h).
  *
@@ -69,8 +69,6 @@ void remote_domain_send_presence(struct remote_domain *g, struct presence *p);
 
 /* The queue that orders the connection's stanzas; NULL while the worker is closing. */
 struct remote_input_queue *remote_domain_input(struct remote_domain *g);
-/* The queue of users' messages to it, which outlasts the connection. */
-struct remote_outbox *remote_domain_outbox(struct remote_domain *g);
 
 /* Sends the server's own reply to a remote entity; p is borrowed. */
 void remote_domain_answer(struct im_worker *w, struct packet *p);
@@ -84,9 +82,8 @@ uint64_t remote_domain_where(const struct im_worker *w, struct span address);
 
 /* Handles an actor message from this node to a remote JID. */
 void remote_domain_take(struct im_worker *w, struct span to, const struct actor_msg *n);
-/* Handles a MESSAGE or SUBSCRIPTION feed row for a remote JID. message may be NULL. */
-void remote_domain_row(struct im_worker *w, uint64_t index, const Store__FeedRow *row,
-                       const Store__MessageRow *message);
+/* Handles a SUBSCRIPTION feed row for a component, which exists only below command level 4. */
+void remote_domain_row(struct im_worker *w, const Store__FeedRow *row);
 /* Sends a node's connection the presence of a user of this worker that the contact may see. */
 void remote_domain_introduce(struct im_worker *w, uint64_t node, struct span user,
                              struct span contact);
@@ -96,6 +93,4 @@ void remote_domain_received(struct im_worker *w, uint64_t from, const Live__Note
 void remote_domain_notify(struct im_worker *w, uint64_t to);
 /* Another node, and with it its connections, was lost or has returned. */
 void remote_domain_peers_changed(struct im_worker *w);
-void remote_domain_stop(
-    struct im_worker *w); /* afterwards nothing of the connections is in flight */
 void remote_domain_done(struct im_worker *w);

@@ -31,6 +31,7 @@ struct remote_input {
     struct presence *presence; /* a subscription stanza, or NULL */
     struct actor_msg *msg;     /* a transient stanza, or NULL */
     Store__PeerChange *change; /* a FEDERATION_RECEIVE, or NULL */
+    struct span id;            /* of its stanza */
     remote_input_refused_fn refused;
     struct arena arena; /* holds the change and its target */
     struct order_barrier_wait barrier;
@@ -86,7 +87,12 @@ static const char *remote_input_refusal(const struct proposal *p)
 static void remote_input_refuse(struct im_worker *w, const struct remote_input *op,
                                 const char *reason)
 {
-    if (op->change) {
+    const Peering__Subscription *asked =
+        op->change && op->change->item->body_case == PEERING__ITEM__BODY_SUBSCRIPTION
+            ? op->change->item->subscription
+            : NULL;
+
+    if (op->change && !asked) {
         if (op->proposal.rc == 0)
             op->refused(w, op->change->item, op->proposal.result);
         else
@@ -98,9 +104,9 @@ static void remote_input_refuse(struct im_worker *w, const struct remote_input *
         return;
     }
     const struct presence fault = {.kind = PRESENCE_FAULT,
-                                   .from = op->presence->to,
-                                   .to = op->presence->from,
-                                   .id = op->presence->id,
+                                   .from = asked ? span_text(asked->to) : op->presence->to,
+                                   .to = asked ? span_text(asked->from) : op->presence->from,
+                                   .id = asked ? op->id : op->presence->id,
                                    .reason = reason};
     struct actor_msg *n = actor_msg_new(ACTOR_MSG_PRESENCE);
     actor_msg_add_user(n, im_bare(fault.to));
@@ -265,7 +271,7 @@ void remote_input_subscription(struct remote_input_queue *q, const struct presen
     remote_input_advance(q, op->target);
 }
 
-void remote_input_federated(struct remote_input_queue *q, struct span target,
+void remote_input_federated(struct remote_input_queue *q, struct span target, struct span id,
                             const Store__PeerChange *change, remote_input_refused_fn refused)
 {
     CLEANUP(strbuf_done) struct strbuf packed = {0};
@@ -276,6 +282,7 @@ void remote_input_federated(struct remote_input_queue *q, struct span target,
     op->change =
         store__peer_change__unpack(&allocator, packed.size, (const uint8_t *)packed.data);
     op->refused = refused;
+    op->id = id.size ? arena_copy(&op->arena, id) : SPAN_NONE;
     op->target = arena_copy(&op->arena, target);
     remote_input_advance(q, op->target);
 }

@@ -36,10 +36,10 @@ struct remote_input_queue {
     void *arg;
 };
 
-/* Queues a message for a local user that goes through the log: a persistent one, or a transient
- * one for the compliance record. It bounces if it is refused. */
+/* Queues a message for a local user that goes through the log: a transient one for the
+ * compliance record, or below command level 4 a persistent one. It bounces if it is refused. */
 void remote_input_message(struct remote_input_queue *q, struct packet *p);
-/* Queues a subscription stanza for a local user. */
+/* Queues a subscription stanza for a local user, below command level 4. */
 void remote_input_subscription(struct remote_input_queue *q, const struct presence *p);
 /* Queues a transient stanza. Takes ownership of n. */
 void remote_input_live(struct remote_input_queue *q, struct actor_msg *n);
@@ -48,5 +48,5 @@ typedef void (*remote_input_refused_fn)(struct im_worker *w, const Peering__Item
                                         const Store__Result *result);
 /* Queues a copy of a FEDERATION_RECEIVE for a user or room. Without a leader it waits, because
  * its sender considers it delivered. */
-void remote_input_federated(struct remote_input_queue *q, struct span target,
+void remote_input_federated(struct remote_input_queue *q, struct span target, struct span id,
                             const Store__PeerChange *change, remote_input_refused_fn refused);

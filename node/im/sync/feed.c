@@ -415,7 +415,7 @@ static bool feed_row(uint64_t index, const Store__FeedRow *row,
     if ((row->kind == STORE__FEED_ROW__KIND__MESSAGE ||
          row->kind == STORE__FEED_ROW__KIND__SUBSCRIPTION) &&
         !im_is_local(w->im, span_text(row->user))) {
-        remote_domain_row(w, index, row, message);
+        remote_domain_row(w, row);
         return true;
     }
     if (row->kind != STORE__FEED_ROW__KIND__MESSAGE)

@@ -34,8 +34,8 @@ static struct span message_recipient(const Store__MessageRow *m)
     return apply_bare(span_text(m->to));
 }
 
-/* The name of the inbox for a recipient. All addresses of a component share its domain's
- * inbox. */
+/* The name of the inbox for a recipient. Below command level 4, all addresses of a component
+ * share its domain's inbox. */
 static struct span message_holder(struct apply *a, struct span recipient)
 {
     return apply_realm(a, recipient) == ROUTING_COMPONENT ? routing_domain(recipient)
@@ -266,7 +266,9 @@ enum refusal apply_message_refusal(struct apply *a, const Store__MessagePut *c)
     const enum routing realm = apply_realm(a, to);
     if (realm == ROUTING_COMPONENT &&
         (apply_is_local(a, from) || (c->room[0] && apply_component_is(a, to))))
-        return REFUSAL_NONE; /* the component checks whether the recipient exists */
+        return apply_component_is(a, to) && !apply_outbox_has_space(a, ROUTING_FEDERATION, c)
+                   ? REFUSAL_QUEUE_FULL
+                   : REFUSAL_NONE; /* the component checks whether the recipient exists */
     if (realm == ROUTING_PEER && (c->room[0] || apply_is_local(a, from)))
         return apply_outbox_has_space(a, apply_peer_of(a, to), c) ? REFUSAL_NONE
                                                                   : REFUSAL_QUEUE_FULL;
@@ -357,6 +359,8 @@ static void message_store(struct apply *a, const Store__MessagePut *c, bool is_f
     if (peer) {
         apply_homes_introduce(a, peer, sender);
         apply_outbox_message(a, peer, c, has_sender);
+    } else if (!is_to_here && apply_component_is(a, recipient)) {
+        apply_outbox_message(a, ROUTING_FEDERATION, c, has_sender);
     } else {
         apply_message_wait(a, is_to_here ? recipient : message_holder(a, recipient), &inbox);
     }

@@ -3,7 +3,7 @@
  * FEDERATION_RECEIVE, and their occupants belong to ROUTING_FEDERATION.
  *
  * A component may be connected to any node, also while federation is off. So each has its own
- * queue of room updates and bounces, which the first item opens. */
+ * queue, which the first item opens. */
 #pragma once
 
 #include <stdbool.h>
@@ -13,7 +13,9 @@
 
 struct apply;
 
-enum { APPLY_COMPONENT_QUEUE_MAX = 10000 }; /* messages; later ones are dropped */
+enum {
+    APPLY_COMPONENT_QUEUE_MAX = 10000
+}; /* messages; later ones bounce, and a room's are dropped */
 
 /* Whether the address is a component's, and all nodes treat it as federated. */
 bool apply_component_is(struct apply *a, struct span address);

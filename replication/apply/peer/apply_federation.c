@@ -82,20 +82,21 @@ static void federation_finish_items(struct apply *a, const Store__PeerChange *c)
     }
 }
 
-void apply_federation_drop_component(struct apply *a, uint64_t id)
+void apply_federation_drop_component(struct apply *a, uint64_t id, bool is_removed)
 {
     Store__PeerQueueRow *queue = apply_outbox_queue(a, id);
 
-    if (!queue || queue->max == 0)
+    if (!queue)
         return;
     apply_room_mirror_forget_peer(a, id);
-    Store__PeerChange trim = STORE__PEER_CHANGE__INIT;
-    trim.peer_id = id;
-    trim.position = UINT64_MAX;
-    do {
-        a->result->has_more = false;
-        apply_outbox_trim(a, &trim);
-    } while (a->result->has_more);
+    read_peer_key(&a->key, KEYSPACE_PEER_OUTBOX, id, SPAN_NONE);
+    const struct apply_list rows = apply_list_prefix(a, KEYSPACE_MENTIONS, SIZE_MAX);
+    for (size_t i = 0; i < rows.count; i++) {
+        const Store__PeerOutboxRow *row =
+            APPLY_UNPACK(a, rows.rows[i].value, store__peer_outbox_row);
+        if (row && (is_removed || row->item->body_case == PEERING__ITEM__BODY_ROOM_UPDATE))
+            (void)apply_outbox_take(a, id, row->item->position);
+    }
     queue = apply_outbox_queue(a, id);
     if (!queue)
         return;
@@ -108,7 +109,7 @@ void apply_federation_change(struct apply *a, const Store__PeerChange *c)
     if (c->step == STORE__PEER_CHANGE__STEP__FEDERATION_DONE &&
         c->peer_id > ROUTING_FEDERATION && apply_has_level(a, LEVEL_COMPONENT_ROOMS)) {
         if (c->error[0])
-            apply_federation_drop_component(a, c->peer_id);
+            apply_federation_drop_component(a, c->peer_id, false);
         else
             apply_outbox_trim(a, c);
     } else if (c->step == STORE__PEER_CHANGE__STEP__FEDERATION_DONE) {

@@ -19,5 +19,6 @@ struct apply;
 
 void apply_federation_change(struct apply *a, const Store__PeerChange *c);
 
-/* Removes a component's occupants from all rooms, and empties and closes its queue. */
-void apply_federation_drop_component(struct apply *a, uint64_t id);
+/* Removes a component's occupants from all rooms, and closes its queue. Users' messages and
+ * subscription stanzas stay in it, unless is_removed. */
+void apply_federation_drop_component(struct apply *a, uint64_t id, bool is_removed);

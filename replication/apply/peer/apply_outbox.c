@@ -203,7 +203,9 @@ static bool outbox_append(struct apply *a, uint64_t peer, Store__PeerOutboxRow r
         return outbox_drop(a, peer, item);
     item->position = a->stamp_us > queue->last ? a->stamp_us : queue->last + 1;
     const size_t size = store__peer_outbox_row__get_packed_size(&row);
-    if (size > APPLY_OUTBOX_ITEM_MAX + OUTBOX_ENVELOPE_MAX)
+    if (size > APPLY_OUTBOX_ITEM_MAX + OUTBOX_ENVELOPE_MAX &&
+        !(item->body_case == PEERING__ITEM__BODY_STANZA &&
+          apply_component_is(a, span_text(item->stanza->to))))
         return is_limited && outbox_drop(a, peer, item);
     outbox_key(&a->key, peer, item->position);
     apply_put_new(a, KEYSPACE_MENTIONS, &row.base);
@@ -216,15 +218,11 @@ static bool outbox_append(struct apply *a, uint64_t peer, Store__PeerOutboxRow r
     return true;
 }
 
-/* The queue that takes the item. Opens that of a component. */
-static uint64_t outbox_choose_queue(struct apply *a, uint64_t peer, const Peering__Item *item)
+/* The queue for an address of this peer. Opens that of a component. */
+static uint64_t outbox_choose_queue(struct apply *a, uint64_t peer, const char *to)
 {
     Store__PeerQueueRow fresh = STORE__PEER_QUEUE_ROW__INIT;
-    char **to =
-        item->body_case == PEERING__ITEM__BODY_ROOM_UPDATE && item->room_update->n_recipients
-            ? &item->room_update->recipients[0]->address
-            : apply_outbox_addressee(item);
-    const uint64_t id = to ? apply_component_queue_for(a, peer, *to) : peer;
+    const uint64_t id = apply_component_queue_for(a, peer, to);
 
     if (id == peer)
         return peer;
@@ -242,7 +240,11 @@ bool apply_outbox_add(struct apply *a, uint64_t peer, const void *body)
     Peering__Item item = outbox_item_of(body);
     if (item.body_case == PEERING__ITEM__BODY_MOVE)
         return apply_outbox_add_bulk(a, peer, body);
-    const uint64_t queue = outbox_choose_queue(a, peer, &item);
+    char **to =
+        item.body_case == PEERING__ITEM__BODY_ROOM_UPDATE && item.room_update->n_recipients
+            ? &item.room_update->recipients[0]->address
+            : apply_outbox_addressee(&item);
+    const uint64_t queue = to ? outbox_choose_queue(a, peer, *to) : peer;
     return outbox_append(a, queue, outbox_row_of(a, peer, &item, 0), true);
 }
 
@@ -278,9 +280,11 @@ uint64_t apply_outbox_sent_us(struct apply *a, const Store__MessagePut *c)
 
 bool apply_outbox_has_space(struct apply *a, uint64_t peer, const Store__MessagePut *c)
 {
-    const Store__PeerQueueRow *queue = apply_outbox_queue(a, peer);
+    const uint64_t id = outbox_choose_queue(a, peer, c->to);
+    const Store__PeerQueueRow *queue = apply_outbox_queue(a, id);
+    /* A component has no log that the message must fit. */
     return queue && outbox_is_below(queue, 1) &&
-           store__message_put__get_packed_size(c) <= APPLY_OUTBOX_ITEM_MAX;
+           (id != peer || store__message_put__get_packed_size(c) <= APPLY_OUTBOX_ITEM_MAX);
 }
 
 void apply_outbox_message(struct apply *a, uint64_t peer, const Store__MessagePut *c,
@@ -289,7 +293,8 @@ void apply_outbox_message(struct apply *a, uint64_t peer, const Store__MessagePu
     Peering__Stanza stanza = apply_outbox_stanza(c);
     stanza.stamp_us = apply_outbox_sent_us(a, c);
     Peering__Item item = outbox_item_of(&stanza.base);
-    (void)outbox_append(a, peer, outbox_row_of(a, peer, &item, is_archived ? 0 : a->index),
+    const uint64_t queue = outbox_choose_queue(a, peer, c->to);
+    (void)outbox_append(a, queue, outbox_row_of(a, peer, &item, is_archived ? 0 : a->index),
                         true);
 }
 

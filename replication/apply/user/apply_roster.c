@@ -5,6 +5,7 @@
 
 #include "replication/apply/applier.h"
 #include "replication/apply/apply.h"
+#include "replication/apply/peer/apply_component.h"
 #include "replication/apply/peer/apply_homes.h"
 #include "replication/apply/peer/apply_outbox.h"
 #include "replication/apply/removal/removal_table.h"
@@ -133,7 +134,7 @@ static bool roster_contact_may_exist(struct apply *a, struct span contact)
 }
 
 /* Delivers the contact's subscription stanza to the user: by a SUBSCRIPTION feed row, or
- * through the queue of the user's peer cluster. */
+ * through the queue of the user's peer cluster or component. */
 static void roster_show(struct apply *a, struct span user, struct span contact,
                         Store__SubscribeKind kind, ProtobufCBinaryData body)
 {
@@ -146,12 +147,14 @@ static void roster_show(struct apply *a, struct span user, struct span contact,
     row.contact = sent.from = apply_text(a, contact);
     row.subscription = sent.kind = kind;
     row.body = sent.body = body;
-    if (!peer) {
+    if (peer) {
+        apply_homes_introduce(a, peer, contact);
+        (void)apply_outbox_add(a, peer, &sent);
+    } else if (apply_component_is(a, user)) {
+        (void)apply_outbox_add(a, ROUTING_FEDERATION, &sent);
+    } else {
         apply_feed(a, &row);
-        return;
     }
-    apply_homes_introduce(a, peer, contact);
-    (void)apply_outbox_add(a, peer, &sent);
 }
 
 /* Applies an outbound stanza to the sender's side. Returns true if it is routed to the

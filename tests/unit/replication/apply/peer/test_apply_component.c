@@ -75,10 +75,11 @@ static void occupants_and_queue_end_with_the_component(void **state)
     expect_state(1, 0); /* turning federation off does not affect it */
 
     done.error = store_text(&s, "remote-server-timeout");
+    (void)store_message(&s, (struct store_message){.from = STORE_CAROL, .to = "bot@abc"});
     (void)store_peer_apply(&s, done);
-    expect_state(0, 0);
+    expect_state(0, 1); /* a user's message waits for the next connection */
     enter();
-    expect_state(1, 2);
+    expect_state(1, 3);
     set_secret("");
     expect_state(0, 0);
     store_close(&s);
