@@ -1,9 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/events/event_reader.h"
 
-#include <inttypes.h>
-#include <stdio.h>
-
 #include "admin/events/presence_api.h"
 #include "base/util/decimal.h"
 #include "cluster/cluster.h"
@@ -102,12 +99,16 @@ bool event_reader_open(struct event_reader *r, struct rpc_call *call,
 static void event_reader_send(const struct event_reader *r, const char *name,
                               const Admin__NamedEvent *event)
 {
-    char id[5 * 21];
+    const uint64_t numbers[] = {r->cluster_id, r->feed.index, r->feed.part, r->table_id,
+                                r->table_number};
+    CLEANUP(strbuf_done) struct strbuf id = {0};
     Admin__NamedEvent whole = event ? *event : (Admin__NamedEvent)ADMIN__NAMED_EVENT__INIT;
 
-    (void)snprintf(id, sizeof(id), "%" PRIu64 "-%" PRIu64 "-%" PRIu64 "-%" PRIu64 "-%" PRIu64,
-                   r->cluster_id, r->feed.index, r->feed.part, r->table_id, r->table_number);
-    whole.event_id = id;
+    for (size_t i = 0; i < COUNT_OF(numbers); i++) {
+        strbuf_add_byte(&id, '-');
+        strbuf_add_number(&id, numbers[i]);
+    }
+    whole.event_id = id.data + 1;
     whole.event_name = UNCONST(name);
     rpc_call_send(r->call, &whole.base);
 }

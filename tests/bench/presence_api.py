@@ -1,7 +1,8 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
 """The admin API's presence on three nodes: the working day's CPU for a status change with ten
-readers of all events and with none, and the time to read 1,000 users and one."""
+readers of all events and with none, beside the previous release, and the time to read 1,000 users
+and one. The figures go to build/bench/presence_api.json."""
 
 import argparse
 import contextlib
@@ -73,11 +74,12 @@ def read_ms(cluster: Any, token: str, count: int) -> tuple[float, float]:
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--rounds", type=int, default=2)
+    parser.add_argument("--rounds", type=int, default=5)
     parser.add_argument("--count", type=int, default=60, help="status changes in a round")
     parser.add_argument("--contacts", type=int, default=workday.GROUP - 1)
     parser.add_argument("--users", type=int, default=1000, help="of the large request")
     parser.add_argument("--build", type=Path, default=ROOT / "build/release")
+    parser.add_argument("--baseline", type=Path, help="a folder with the release's programs")
     parser.add_argument("--list", action="store_true")
     options = parser.parse_args()
     if options.list:
@@ -88,19 +90,31 @@ def main() -> int:
         added = cluster.nodes[0].ctl("apitoken", "add", "bench", "--role", "viewer")
         return str(max(added.stdout.split(), key=len))
 
-    group, without, followed = options.contacts + 1, list[float](), list[float]()
-    day = {"users": 3 * group, "group": group, "count": options.count, "inflight": 8}
-    with workday.started("current", 3 * group, group, options) as cluster:
+    def status_us(cluster: Any) -> float:
+        machine.wait_quiet(3, 0.15)
+        return float(workday.run(cluster, "workday", users=3 * group, group=group,
+                                 count=options.count, inflight=8)["status_cpu_us"])
+
+    group = options.contacts + 1
+    release, without, followed = list[float](), list[float](), list[float]()
+    with (workday.started("current", 3 * group, group, options) as cluster,
+          workday.started("baseline", 3 * group, group, options) as baseline):
         token = token_of(cluster)
         for _ in range(options.rounds):
-            without.append(workday.run(cluster, "workday", **day)["status_cpu_us"])
+            release.append(status_us(baseline))
+            without.append(status_us(cluster))
             with readers(cluster, token):
-                followed.append(workday.run(cluster, "workday", **day)["status_cpu_us"])
+                followed.append(status_us(cluster))
     with workday.started("current", options.users, 2, options) as cluster:
         one_ms, many_ms = read_ms(cluster, token_of(cluster), options.users)
-    print(f"# us of CPU for a status change: {without} without readers, {followed} with {READERS}")
-    print(f"# ms to read: {one_ms:.2f} for one user, {many_ms:.2f} for {options.users}")
+    figures = json.dumps({"release_us": release, "without_readers_us": without,
+                          "with_readers_us": followed, "one_ms": one_ms, "many_ms": many_ms})
+    print("#", figures)
+    (ROOT / "build/bench").mkdir(parents=True, exist_ok=True)
+    (ROOT / "build/bench/presence_api.json").write_text(figures + "\n")
     checks = [
+        ("CPU without readers against the release",
+         statistics.median(without) / statistics.median(release), 1),
         ("CPU with readers against none",
          statistics.median(followed) / statistics.median(without), CPU_FACTOR),
         (f"time for {options.users} users against one", many_ms / one_ms, TIME_FACTOR),

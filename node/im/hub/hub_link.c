@@ -254,7 +254,7 @@ static void hub_link_observe_run(struct hub_link_call *call)
     link->wants_states = CONTAINER_OF(call, struct hub_link_note, call)->wants_states;
     hashmap_done(&link->observed);
     link->observed = (struct hashmap){0};
-    if (link->is_observing)
+    if (link->is_observing || link->wants_states)
         presentity_all_changed(link->worker);
 }
 
@@ -298,34 +298,10 @@ static void hub_link_report(struct hub_link *link, struct span user,
     hub_link_emit(link, &n->call);
 }
 
-static void hub_link_public_done(struct hub_link_call *call, bool is_closed)
-{
-    (void)is_closed;
-    const struct hub_link_note *n = CONTAINER_OF(call, struct hub_link_note, call);
-    const struct im_hub_observer *observer = &call->hub->observer;
-    if (observer->state_changed)
-        observer->state_changed(observer->arg, n->first,
-                                n->state ? n->state : call->hub->offline);
-}
-
-static void hub_link_report_public(const struct hub_link *link, struct span user,
-                                   struct presence_state *state)
-{
-    if (link->worker !=
-        im_worker_of(link->worker->im, user)) /* it has no sessions of the user */
-        return;
-    struct hub_link_note *n = hub_link_note_new(user, SPAN_NONE);
-    n->call.done = hub_link_public_done;
-    n->state = presentity_public_state(link->worker, user, state);
-    hub_link_emit(link, &n->call);
-}
-
 void hub_link_composed(struct im_worker *w, struct span user, const struct composition *c)
 {
     SLIST_EACH (link, &w->hubs, entry) {
-        if (link->wants_states)
-            hub_link_report_public(link, user, c->state);
-        else if (link->is_observing)
+        if (link->is_observing)
             hub_link_report(link, user, c);
         if (hashmap_find(&link->watched, user))
             hub_link_emit_state(link, user, c->state, 0);
@@ -386,6 +362,8 @@ static void hub_link_detach_run(struct hub_link_call *call)
     hashmap_done(&link->watched);
     hub_contact_stop_all(link);
     hashmap_done(&link->observed);
+    hashmap_done(&link->changed);
+    wheel_cancel(loop_wheel(link->worker->loop), &link->report);
     hashmap_done(&link->receivers);
     loop_reply(link->hub_loop, CONTAINER_OF(call, struct hub_link_note, call)->detached);
 }

@@ -10,6 +10,7 @@
 #include <stdint.h>
 
 #include "base/event/mailbox.h"
+#include "base/event/wheel.h"
 #include "base/util/hashmap.h"
 #include "base/util/list.h"
 #include "base/util/span.h"
@@ -30,6 +31,8 @@ struct hub_link {
     struct hashmap contacts;     /* see hub_contact.h */
     struct hashmap observed;     /* signed-in user to whether DND is set */
     struct hashmap receivers;    /* id to struct hub_receiver_session */
+    struct hashmap changed;      /* set of bare JIDs; see hub_read_changed() */
+    struct wheel_timer report;   /* of those */
     size_t call_count;           /* running calls; the link outlives them */
     bool is_observing, wants_states;
 };

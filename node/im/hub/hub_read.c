@@ -3,11 +3,14 @@
 
 #include <stdlib.h>
 
+#include "base/event/loop.h"
 #include "base/util/container_of.h"
 #include "base/util/mem.h"
 #include "node/im/core/im_worker.h"
 #include "node/im/hub/im_hub_core.h"
 #include "node/im/presence/presentity.h"
+
+enum { HUB_READ_REPORT_MS = 100 };
 
 /* One worker's part. It has its own copy of the names, because it may outlive the hub. */
 struct hub_read_call {
@@ -26,7 +29,7 @@ static void hub_read_run(struct hub_link_call *call)
     struct hub_read_call *c = CONTAINER_OF(call, struct hub_read_call, call);
     const char *user = c->users.data;
     for (size_t i = 0; i < c->count; i++, user += strlen(user) + 1)
-        c->rows[i].state = presentity_public_state(call->link->worker, span_text(user), NULL);
+        c->rows[i].state = presentity_public_state(call->link->worker, span_text(user));
     hub_link_return(call);
 }
 
@@ -73,4 +76,50 @@ void hub_read_start(struct im_hub *hub, struct hub_read *read)
         im_hub_call(hub, hub->links[i], &calls[i]->call);
     }
     free((void *)calls);
+}
+
+static void hub_read_reported(struct hub_link_call *call, bool is_closed)
+{
+    const struct hub_read_call *c = CONTAINER_OF(call, struct hub_read_call, call);
+    const struct im_hub_observer *observer = &call->hub->observer;
+    const char *user = c->users.data;
+    (void)is_closed;
+
+    for (size_t i = 0; observer->state_changed && i < c->count; i++, user += strlen(user) + 1)
+        observer->state_changed(observer->arg, span_text(user),
+                                c->rows[i].state ? c->rows[i].state : call->hub->offline);
+}
+
+static void hub_read_report(struct wheel_timer *timer, void *arg)
+{
+    struct hub_link *link = arg;
+    struct span user;
+    (void)timer;
+
+    if (link->worker->is_closing)
+        return;
+    struct hub_read_call *c =
+        mem_zeroed(1, sizeof(*c) + hashmap_count(&link->changed) * sizeof(c->rows[0]));
+    c->call = (struct hub_link_call){.done = hub_read_reported, .release = hub_read_release};
+    for (size_t at = 0; hashmap_next(&link->changed, &at, &user, NULL);) {
+        strbuf_add(&c->users, user);
+        strbuf_add_byte(&c->users, '\0');
+        c->rows[c->count++].state = presentity_public_state(link->worker, user);
+    }
+    hashmap_done(&link->changed);
+    link->changed = (struct hashmap){0};
+    hub_link_emit(link, &c->call);
+}
+
+void hub_read_changed(struct im_worker *w, struct span user)
+{
+    SLIST_EACH (link, &w->hubs, entry) {
+        if (!link->wants_states || w->is_closing || w != im_worker_of(w->im, user))
+            continue;
+        (void)hashmap_set(&link->changed, user, link);
+        if (wheel_is_set(&link->report))
+            continue;
+        link->report = (struct wheel_timer){.expired = hub_read_report, .arg = link};
+        loop_timer_after(w->loop, &link->report, HUB_READ_REPORT_MS);
+    }
 }

@@ -6,7 +6,10 @@
 
 #include <stddef.h>
 
+#include "base/util/span.h"
+
 struct im_hub;
+struct im_worker;
 struct presence_state;
 
 /* Embed it, zeroed, and fill in the first part. It is borrowed until done(). */
@@ -20,3 +23,7 @@ struct hub_read {
 };
 
 void hub_read_start(struct im_hub *hub, struct hub_read *read);
+
+/* On a worker: the user's public state may have changed. The changes of 100 ms reach
+ * im_hub_observer.state_changed together, because waking the hub costs more than composing. */
+void hub_read_changed(struct im_worker *w, struct span user);

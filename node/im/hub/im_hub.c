@@ -95,8 +95,7 @@ void im_hub_observe(struct im_hub *hub, const struct im_hub_observer *observer)
 {
     hub->observer = observer ? *observer : (struct im_hub_observer){0};
     for (unsigned i = 0; i < hub->im->config.worker_count; i++)
-        hub_link_observe(hub->links[i],
-                         hub->observer.user_changed || hub->observer.state_changed,
+        hub_link_observe(hub->links[i], hub->observer.user_changed != NULL,
                          hub->observer.state_changed != NULL);
 }
 

@@ -38,7 +38,7 @@ struct im_hub_observer {
     /* A user on any node signed in or out, or the user's clients set or cleared DND. Phone
      * publications are ignored. Called on every node. */
     void (*user_changed)(void *arg, struct span user, bool is_signed_in, bool is_dnd);
-    /* Replaces user_changed: presentity_public_state() of a user may have changed. The state is
+    /* presentity_public_state() of a user may have changed. The state is
      * borrowed. */
     void (*state_changed)(void *arg, struct span user, struct presence_state *state);
     /* The answers of im_hub_is_responsible() may have changed. May be NULL. */

@@ -11,6 +11,7 @@
 #include "node/im/core/user.h"
 #include "node/im/hub/hub_contact.h"
 #include "node/im/hub/hub_link.h"
+#include "node/im/hub/hub_read.h"
 #include "node/im/presence/availability.h"
 #include "node/im/presence/lamp_policy.h"
 #include "node/im/presence/temporary_presence.h"
@@ -430,12 +431,9 @@ static struct composition presentity_merge(struct im_worker *w, struct span user
     return composition_merge(inputs, count, w->settings.shows_offline_phone);
 }
 
-struct presence_state *presentity_public_state(struct im_worker *w, struct span user,
-                                               struct presence_state *composed)
+struct presence_state *presentity_public_state(struct im_worker *w, struct span user)
 {
-    const struct composition c =
-        composed ? (struct composition){.state = presence_state_ref(composed)}
-                 : presentity_merge(w, user, true);
+    const struct composition c = presentity_merge(w, user, true);
     presence_state_unref(c.published);
     if (presence_state_is_open(c.state) &&
         read_privacy_blocks(im_view(w->im), user, READ_PRIVACY_PRESENCE_OUT,
@@ -527,6 +525,7 @@ static bool presentity_is_composed(const struct im_worker *w, struct span user)
 void presentity_changed(struct im_worker *w, struct span user)
 {
     struct presentity_queue *q = &w->presentities;
+    hub_read_changed(w, user);
     if (w->is_closing || !presentity_is_composed(w, user))
         return;
     if (q->users.size == 0) {
@@ -559,11 +558,13 @@ void presentity_feed_row(struct im_worker *w, const Store__FeedRow *row)
     const bool is_account = row->kind == STORE__FEED_ROW__KIND__USER_CHANGED ||
                             row->kind == STORE__FEED_ROW__KIND__USER_REMOVED;
     /* An active privacy list ends with its session. */
-    const bool is_block =
-        row->kind == STORE__FEED_ROW__KIND__BLOCK ||
-        ((row->kind == STORE__FEED_ROW__KIND__SESSION_ENDED ||
-          row->kind == STORE__FEED_ROW__KIND__SESSION_REPLACED) &&
-         presentity_is_composed(w, user) && read_privacy_is_stored(im_view(w->im), user));
+    const bool is_end = row->kind == STORE__FEED_ROW__KIND__SESSION_ENDED ||
+                        row->kind == STORE__FEED_ROW__KIND__SESSION_REPLACED;
+    const bool is_block = row->kind == STORE__FEED_ROW__KIND__BLOCK ||
+                          (is_end && presentity_is_composed(w, user) &&
+                           read_privacy_is_stored(im_view(w->im), user));
+    if (is_end)
+        hub_read_changed(w, user);
     if (is_account)
         publication_check_user(w, user);
     if (row->kind == STORE__FEED_ROW__KIND__BLOCK)

@@ -77,10 +77,9 @@ void presentity_lease_remote(struct im_worker *w, struct span subscriber,
 struct presence_state *presentity_compose_remote(struct presence *const *resources,
                                                  size_t count);
 
-/* What a colleague without a subscription sees of a user of this worker. composed: the current
- * state, or NULL to compose it. Returns a reference, or NULL if the user appears offline. */
-struct presence_state *presentity_public_state(struct im_worker *w, struct span user,
-                                               struct presence_state *composed);
+/* What a colleague without a subscription sees of a user of this worker. Returns a reference,
+ * or NULL if the user appears offline. */
+struct presence_state *presentity_public_state(struct im_worker *w, struct span user);
 
 /* Handles temporary presence, or a temporary probe, to a user of this worker. */
 void presentity_take_temporary(struct im_worker *w, struct presence *p);
