@@ -177,7 +177,7 @@ static struct roster_link *roster_find(struct rpc_call *call, const char *name,
     if (roster_lists(call, user, contact))
         return roster_link_new(call, (struct roster_link){.user = user, .contact = contact});
     rpc_call_fail(call, RPC_STATUS_NOT_FOUND, "presencectl user roster USER",
-                  "%s is no contact of %s", contact, user);
+                  "%s is not a contact of %s", contact, user);
     return NULL;
 }
 
@@ -279,7 +279,9 @@ static const struct rpc_method admin_roster_methods[] = {
     ADMIN_METHOD(RosterService_Link, OPERATOR, admin_roster_link),
     ADMIN_METHOD(RosterService_List, HELPDESK, admin_roster_list),
     ADMIN_METHOD(RosterService_RemoveContact, OPERATOR, admin_roster_remove),
-    ADMIN_METHOD(RosterService_MoveContact, OPERATOR, admin_roster_move),
+    /* It writes back the contact's name. */
+    ADMIN_METHOD_WITH(RosterService_MoveContact, OPERATOR, admin_roster_move,
+                      .is_consistent = true),
 };
 
 const struct services_module admin_roster_module = {SERVICES_METHODS(admin_roster_methods)};

@@ -64,15 +64,34 @@ def the_examples_are_valid():
         expect(f"Example: presencectl {example}\n" in typed(f"{example} --help"), example)
 
 
+def check_completion(shell: str, script: str) -> None:
+    """The script prints the completions of LINE."""
+    for line, wanted in (("setting set archive.da", "archive.days"), ("user dis", "disable"),
+                         ("event watch pres", "presence"), ("user list -o js", "json"),
+                         ("apitoken add x --role vie", "viewer"), ("webh", "webhook")):
+        completed = subprocess.check_output(
+            [shell, "-c", script.replace("LINE", f"presencectl {line}")], text=True, timeout=60,
+            cwd=node().folder / "run", env={
+                **node().environment, "PATH": f"{node().build}:{os.environ['PATH']}",
+                "HOME": str(node().folder), "PRESENCECTL_NODE": f"{node().folder}/run/admin.sock"})
+        expect(completed.split() == [wanted], shell, line, completed)
+
+
 @case
-def settings_are_completed():
-    script = typed("completion bash") + """
-        COMP_WORDS=(presencectl setting set archive.da) COMP_CWORD=3
-        _presencectl; echo "${COMPREPLY[@]}" """
-    completed = subprocess.check_output(["bash"], input=script, text=True, env={
-        **node().environment, "PATH": f"{node().build}:{os.environ['PATH']}",
-        "PRESENCECTL_NODE": f"{node().folder}/run/admin.sock"})
-    expect(completed == "archive.days\n", completed)
+def bash_completes() -> None:
+    check_completion("bash", """source <(presencectl completion bash)
+        COMP_WORDS=(LINE); COMP_CWORD=$((${#COMP_WORDS[@]} - 1))
+        _presencectl; echo "${COMPREPLY[@]}" """)
+
+
+@case
+def zsh_and_fish_complete() -> None:
+    """zsh completes only on a terminal. After the tab, its line becomes the arguments of `last`."""
+    check_completion("fish", "presencectl completion fish | source; complete -C 'LINE'")
+    check_completion("zsh", r"""zmodload zsh/zpty; zpty z zsh -f
+        zpty -w z 'bindkey -e; source <(presencectl completion zsh)'
+        zpty -w z 'last() { echo $@[-1] >~/word; exit }'
+        zpty -w z $'LINE\t\C-alast '; zpty -r z >/dev/null; cat ~/word""")
 
 
 @case
@@ -105,7 +124,7 @@ def a_contact_is_added_moved_and_removed():
     expect(contacts("ann") == {"ben": ("both", "One", "Two")}, contacts("ann"))
     typed("contact remove ann ben")
     expect(not contacts("ann") and contacts("ben") == {"ann": ("none",)}, contacts("ben"))
-    expect("is no contact" in typed("contact remove ann ben", 1), "removed twice")
+    expect("is not a contact" in typed("contact remove ann ben", 1), "removed twice")
 
 
 @case

@@ -140,9 +140,8 @@ static int cli_access_revoke(struct cli_command *command)
 
 static const struct cli_flag cli_access_token_flags[] = {
     {"valid", "DURATION", "How long it is valid. Default: 90d.", NULL},
-    {"role", "ROLE",
-     "viewer, auditor, helpdesk, operator or admin; a token also sender or presence. Required.",
-     NULL},
+    {"role", "ROLE|sender|presence",
+     "ROLE is viewer, auditor, helpdesk, operator or admin. Required.", NULL},
     {0},
 };
 

@@ -19,7 +19,8 @@ static void cli_completion_options(const struct cli_verb *verb)
         (void)printf(" --%s", flag->name);
 }
 
-/* Prints " value" for the lower-case alternatives in a text such as "USER on|off [--yes]". */
+/* Prints " value" for the roles and lower-case alternatives in a text such as "USER on|off
+ * [--yes]". */
 static void cli_completion_choices(const char *text)
 {
     for (const char *at = text; *at && strncmp(at, "--", 2) != 0;) {
@@ -27,8 +28,15 @@ static void cli_completion_choices(const char *text)
         if (size > 0 && strspn(at, "abcdefghijklmnopqrstuvwxyz0123456789-_") == size &&
             *at != '-' && (at[size] == '|' || (at > text && at[-1] == '|')))
             (void)printf(" %.*s", (int)size, at);
+        if (span_is(span_of(at, size), "ROLE"))
+            (void)fputs(" viewer auditor helpdesk operator admin", stdout);
         at += MAX(size, 1);
     }
+}
+
+static bool cli_completion_has_choices(const struct cli_flag *flag)
+{
+    return flag->value && (strchr(flag->value, '|') || strcmp(flag->value, "ROLE") == 0);
 }
 
 /* The fixed values of a verb's arguments, for use between double quotes. The names of settings
@@ -38,7 +46,9 @@ static void cli_completion_values(const struct cli_verb *verb, const char *dolla
     cli_completion_choices(verb->usage);
     for (size_t n = 0; strcmp(verb->noun, "check") == 0 && check_family_at(n); n++)
         (void)printf(" %s", check_family_at(n)->name);
-    if (strstr(verb->usage, "KIND"))
+    if (strcmp(verb->noun, "event") == 0)
+        (void)fputs(" presence session user team room node", stdout);
+    else if (strstr(verb->usage, "KIND"))
         (void)fputs(" user room team archive", stdout);
     if (strcmp(verb->noun, "setting") == 0 && verb->args_min > 0)
         (void)printf(
@@ -52,7 +62,7 @@ static void cli_completion_bash_verb(const struct cli_verb *v)
                  v->noun, v->word, v->word[0] ? " " : "");
     cli_completion_options(v);
     for (const struct cli_flag *flag = v->flags; flag && flag->name; flag++) {
-        if (!flag->value || !strchr(flag->value, '|'))
+        if (!cli_completion_has_choices(flag))
             continue;
         (void)printf("' ;; --%s:*) words='", flag->name);
         cli_completion_choices(flag->value);
@@ -139,7 +149,17 @@ static void cli_completion_fish(const struct cli_verb_table *t)
             v->noun, v->word);
         cli_completion_values(v, "");
         (void)puts("\"");
+        for (const struct cli_flag *flag = v->flags; flag && flag->name; flag++) {
+            if (!cli_completion_has_choices(flag))
+                continue;
+            (void)printf("complete -c presencectl -n 'commandline -pc | string match -q \"* %s "
+                         "%s*\"' -l %s -x -a '",
+                         v->noun, v->word, flag->name);
+            cli_completion_choices(flag->value);
+            (void)puts("'");
+        }
     }
+    (void)puts("complete -c presencectl -s o -l output -x -a 'table wide json yaml'");
 }
 
 static int cli_completion_run(struct cli_command *command)
@@ -148,8 +168,12 @@ static int cli_completion_run(struct cli_command *command)
     if (strcmp(shell, "fish") == 0) {
         cli_completion_fish(&command->all_verbs);
     } else if (strcmp(shell, "bash") == 0 || strcmp(shell, "zsh") == 0) {
-        (void)fputs(shell[0] == 'z' ? "autoload -U +X bashcompinit && bashcompinit\n" : "",
-                    stdout);
+        (void)fputs(
+            shell[0] == 'z'
+                ? "(( $+functions[compdef] )) || { autoload -U compinit && compinit; }\n"
+                  "autoload -U +X bashcompinit && bashcompinit\n"
+                : "",
+            stdout);
         cli_completion_bash(&command->all_verbs);
     } else {
         cli_output_error(NULL, "the shell must be bash, zsh or fish");
