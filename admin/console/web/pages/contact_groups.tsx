@@ -27,7 +27,11 @@ export function ContactGroups() {
           <Action
             id="ContactGroupService_AddTeam"
             name={t("Add a team")}
-            ask={{ team: { "x-required": true } }}
+            text={t("The team's users see each other in a contact group that follows the team.")}
+            ask={{
+              team: { "x-required": true },
+              isOpen: { title: t("Open to all users") },
+            }}
           />
         </>
       }
@@ -51,7 +55,7 @@ export function ContactGroups() {
           search
             ? t("Nothing matches the search.")
             : t(
-                "An LDAP directory with shared contact groups or enterprise groups creates these.",
+                "Add a team, or sync an LDAP directory with shared contact groups or enterprise groups.",
               )
         }
         actions={({ name, directory }) => (
