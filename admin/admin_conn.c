@@ -120,13 +120,12 @@ static bool conn_is_grpc(const struct http_msg *m)
            span_has_prefix(http_msg_find(m, "content-type"), SPAN("application/grpc"));
 }
 
-static void conn_identify(struct admin_conn *conn, const struct http_exchange *x)
+static void conn_identify(struct rpc_caller *caller, const struct http_msg *request)
 {
-    struct admin_conn_home *home = conn->home;
-    if (!conn->is_local)
-        access_caller_identify(home->services, &home->trust,
-                               bytestream_tls(conn->endpoint.stream), &x->request,
-                               &conn->caller);
+    const struct admin_conn *conn = caller->line;
+    if (conn) /* the admin socket knows its caller from the start */
+        access_caller_identify(conn->home->services, &conn->home->trust,
+                               bytestream_tls(conn->endpoint.stream), request, caller);
 }
 
 static void conn_requested(struct http_exchange *x, void *arg)
@@ -134,7 +133,7 @@ static void conn_requested(struct http_exchange *x, void *arg)
     struct admin_conn *conn = arg;
     conn->had_request = true;
     x->user = NULL;
-    conn_identify(conn, x);
+    conn_identify(&conn->caller, &x->request);
     if (conn_is_grpc(&x->request))
         rpc_call_begin(conn->home->host, &conn->caller, x);
     else if (rest_call_has_path(&x->request))
@@ -151,7 +150,7 @@ static bool conn_request_opened(struct http_exchange *x, void *arg)
         method->kind != RPC_KIND_CLIENT_STREAM)
         return false;
     conn->had_request = true;
-    conn_identify(conn, x);
+    conn_identify(&conn->caller, &x->request);
     return rpc_call_open(conn->home->host, &conn->caller, x);
 }
 
@@ -336,6 +335,8 @@ void admin_conn_accepted_tcp(int fd, const struct sockaddr_storage *peer, void *
     struct admin_conn *conn = conn_open(home, home->tcp, fd);
     if (!conn)
         return;
+    conn->caller.line = conn;
+    conn->caller.identify = conn_identify;
     memcpy(conn->client_network, client_network, sizeof(client_network));
     (void)uv_ip_name((const struct sockaddr *)peer, conn->caller.address,
                      sizeof(conn->caller.address));

@@ -143,6 +143,8 @@ static void event_tick(struct wheel_timer *timer, void *arg)
     event_take_sample(s, status);
     event_find_changes(s);
     for (struct event_watcher *w = s->watchers; w < s->watchers + EVENT_WATCHERS_MAX; w++) {
+        if (w->call && !rpc_call_is_authorized(w->call))
+            event_end(w->call);
         if (w->call && http_msg_queued(w->call->exchange) <= EVENT_QUEUED_MAX)
             event_send(s, w, w->tick, status);
         if (w->call && s->tick >= w->last_tick)

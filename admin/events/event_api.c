@@ -16,6 +16,7 @@ enum {
     EVENT_API_SECONDS_MAX = 60,
     EVENT_API_TICK_MS = 200,
     EVENT_API_BUSY_TICK_MS = 10, /* while a reader catches up */
+    EVENT_API_CHECK_MS = 800,    /* of the credentials */
     EVENT_API_HEARTBEAT_MS = 5000,
     EVENT_API_LINGER_MS = 5000,       /* the table waits this long for a reader to reconnect */
     EVENT_API_QUEUED_MAX = 256 << 10, /* bytes; beyond them a reader gets no events */
@@ -27,7 +28,7 @@ _Static_assert(EVENT_API_SECONDS_MAX * 1000 < PRESENCE_SOURCE_WATCH_MS,
 /* In the call's arena. */
 struct event_api_stream {
     struct event_reader reader;
-    uint64_t end_ms, heartbeat_ms, served_ms;
+    uint64_t end_ms, heartbeat_ms, check_ms, served_ms;
     LIST_ENTRY(event_api_stream) entry;
 };
 
@@ -56,6 +57,10 @@ static bool event_api_serve(struct event_api *api, struct event_api_stream *s, u
     struct http_exchange *exchange = s->reader.call->exchange;
     int rc = 0;
 
+    if (now_ms >= s->check_ms) {
+        s->check_ms = now_ms + EVENT_API_CHECK_MS;
+        exchange = rpc_call_is_authorized(s->reader.call) ? exchange : NULL;
+    }
     if (s->reader.kinds & EVENT_READER_PRESENCE)
         api->table_used_ms = now_ms;
     if (exchange && http_msg_queued(exchange) <= EVENT_API_QUEUED_MAX) {

@@ -24,8 +24,9 @@ struct rest_call {
     struct http_exchange *outer;
     const struct rpc_method *method;
     struct rest_request request;
-    json_t *answer; /* of a unary method */
-    bool is_events; /* server-sent events */
+    json_t *answer;     /* of a unary method */
+    struct strbuf text; /* the last message, if `answer` does not have it */
+    bool is_events;     /* server-sent events */
 };
 
 static void rest_call_free(struct rest_call *c)
@@ -33,6 +34,7 @@ static void rest_call_free(struct rest_call *c)
     http_msg_done(&c->inner.request);
     rest_request_done(&c->request);
     json_decref(c->answer);
+    strbuf_done(&c->text);
     free(c);
 }
 
@@ -51,15 +53,10 @@ static void rest_call_omit_secrets(json_t *object, const struct object_kind *kin
     }
 }
 
-static json_t *rest_call_document(const struct rest_call *c, struct span bytes)
+static json_t *rest_call_document(const ProtobufCMessage *message)
 {
-    const ProtobufCMessageDescriptor *type = c->method->out;
-    ProtobufCMessage *message =
-        protobuf_c_message_unpack(type, NULL, bytes.size, (const uint8_t *)bytes.ptr);
-    if (!message)
-        abort(); /* this process has just packed it */
+    const ProtobufCMessageDescriptor *type = message->descriptor;
     json_t *document = rpc_json_of(message), *list = json_object_get(document, "objects");
-    protobuf_c_message_free_unpacked(message, NULL);
     const struct object_kind *kind =
         object_kind_by_type(list ? type->fields[0].descriptor : type);
     if (kind && !list)
@@ -91,12 +88,18 @@ static void rest_call_slice(const struct rest_request *r, json_t *document)
     (void)json_object_set_new(document, "nextPageToken", token);
 }
 
-/* event: the name of a server-sent event, or NULL. */
-static void rest_call_stream(struct rest_call *c, const json_t *document, const char *event)
+static void rest_call_add_line(struct strbuf *out, const char *name, const char *value)
 {
-    CLEANUP(mem_release) char *text = json_dumps(document, JSON_COMPACT);
+    strbuf_add_text(out, name);
+    strbuf_add_text(out, value);
+    strbuf_add_byte(out, '\n');
+}
+
+/* event, id: those of a server-sent event, or NULL. */
+static void rest_call_stream(struct rest_call *c, const char *text, const char *event,
+                             const char *id)
+{
     CLEANUP(strbuf_done) struct strbuf line = {0};
-    const char *id = json_string_value(json_object_get(document, "eventId"));
     const struct http_msg_field fields[] = {
         {SPAN("content-type"),
          span_text(c->is_events ? "text/event-stream" : "application/x-ndjson")},
@@ -105,10 +108,12 @@ static void rest_call_stream(struct rest_call *c, const json_t *document, const 
     if (!c->outer->is_head_sent)
         http_msg_head(c->outer, 200, fields, c->outer->version == 11 ? 3 : 2);
     if (c->is_events && event)
-        strbuf_printf(&line, "event: %s\n", event);
+        rest_call_add_line(&line, "event: ", event);
     if (c->is_events && id && id[0] && !strpbrk(id, "\r\n"))
-        strbuf_printf(&line, "id: %s\n", id);
-    strbuf_printf(&line, c->is_events ? "data: %s\n\n" : "%s\n", text);
+        rest_call_add_line(&line, "id: ", id);
+    rest_call_add_line(&line, c->is_events ? "data: " : "", text);
+    if (c->is_events)
+        strbuf_add_byte(&line, '\n');
     http_msg_body(c->outer, strbuf_span(&line));
 }
 
@@ -118,17 +123,45 @@ static void rest_call_head(struct http_exchange *x, int status,
     (void)x, (void)status, (void)fields, (void)count;
 }
 
+/* Whether a unary method's answer is changed or read before it is sent. */
+static bool rest_call_needs_tree(const struct rest_call *c)
+{
+    static const char *const names[] = {"version", "objects", "session_token"};
+    for (size_t i = 0; i < COUNT_OF(names); i++)
+        if (protobuf_c_message_descriptor_get_field_by_name(c->method->out, names[i]))
+            return true;
+    return c->request.route->is_sliced || c->request.warning.size ||
+           object_kind_by_type(c->method->out);
+}
+
+/* NULL if the message has no such field. */
+static const char *rest_call_field_text(const ProtobufCMessage *message, const char *name)
+{
+    const ProtobufCFieldDescriptor *field =
+        protobuf_c_message_descriptor_get_field_by_name(message->descriptor, name);
+    return field ? *(char *const *)(const void *)((const char *)message + field->offset) : NULL;
+}
+
 /* rpc_call_send() writes one whole frame. */
 static void rest_call_body(struct http_exchange *x, struct span frame)
 {
     struct rest_call *c = CONTAINER_OF(x, struct rest_call, inner);
-    json_t *document = rest_call_document(c, span_from(frame, RPC_FRAME_PREFIX_SIZE));
-    if (c->method->kind == RPC_KIND_UNARY) {
-        c->answer = document;
+    CLEANUP(arena_done) struct arena arena = {0};
+    ProtobufCAllocator allocator = {arena_on_allocate, arena_on_free, &arena};
+    const struct span bytes = span_from(frame, RPC_FRAME_PREFIX_SIZE);
+    const ProtobufCMessage *message = protobuf_c_message_unpack(
+        c->method->out, &allocator, bytes.size, (const uint8_t *)bytes.ptr);
+    if (!message)
+        abort(); /* this process has just packed it */
+    if (c->method->kind == RPC_KIND_UNARY && rest_call_needs_tree(c)) {
+        c->answer = rest_call_document(message);
         return;
     }
-    rest_call_stream(c, document, json_string_value(json_object_get(document, "eventName")));
-    json_decref(document);
+    strbuf_clear(&c->text);
+    rpc_json_write(message, &c->text);
+    if (c->method->kind != RPC_KIND_UNARY)
+        rest_call_stream(c, c->text.data, rest_call_field_text(message, "event_name"),
+                         rest_call_field_text(message, "event_id"));
 }
 
 /* The session token of a login becomes a cookie that scripts cannot read. */
@@ -149,7 +182,9 @@ static void rest_call_succeed(struct rest_call *c)
 {
     CLEANUP(strbuf_done) struct strbuf version = {0};
     const char *text = json_string_value(json_object_get(c->answer, "version"));
-    const bool has_version = text && object_kind_by_type(c->method->out);
+    const bool has_version =
+        text &&
+        rpc_json_input_field(c->method->out, SPAN("version"))->type == PROTOBUF_C_TYPE_UINT64;
     if (c->request.route->is_sliced)
         rest_call_slice(&c->request, c->answer);
     strbuf_printf(&version, "\"%s\"", has_version ? text : "");
@@ -180,8 +215,9 @@ static void rest_call_end(struct http_exchange *x, const struct http_msg_field *
     c->outer->user = NULL;
     if (c->outer->is_head_sent) {
         json_t *error = json_pack("{so}", "error", rest_problem_document(&problem));
+        CLEANUP(mem_release) char *text = json_dumps(error, JSON_COMPACT);
         if (code != RPC_STATUS_OK)
-            rest_call_stream(c, error, "problem");
+            rest_call_stream(c, text, "problem", NULL);
         json_decref(error);
         http_msg_end(c->outer, NULL, 0);
     } else if (code != RPC_STATUS_OK) {
@@ -190,6 +226,8 @@ static void rest_call_end(struct http_exchange *x, const struct http_msg_field *
         rest_call_set_cookie(c);
     } else if (c->answer) {
         rest_call_succeed(c);
+    } else if (c->text.size) {
+        rest_problem_answer_text(c->outer, 200, c->text.data, NULL);
     } else { /* a stream without messages */
         http_msg_answer(c->outer, 200, "application/x-ndjson", SPAN(""));
     }
@@ -289,6 +327,11 @@ void rest_call_begin(const struct rpc_host *host, const struct rpc_caller *calle
     for (size_t i = 0; i < COUNT_OF(passed); i++)
         if (http_msg_find(&x->request, passed[i]).size)
             (void)http_msg_add(m, span_text(passed[i]), http_msg_find(&x->request, passed[i]));
+    for (size_t i = 0; c->method->kind != RPC_KIND_UNARY && i < x->request.field_count; i++) {
+        const struct http_msg_field field = x->request.fields[i];
+        if (span_is(field.name, "authorization") || span_is(field.name, "cookie"))
+            (void)http_msg_add(m, field.name, field.value); /* for rpc_call_is_authorized() */
+    }
     strbuf_add_byte(&m->body, 0);
     strbuf_add_u32be(&m->body, (uint32_t)c->request.message.size);
     strbuf_add(&m->body, strbuf_span(&c->request.message));

@@ -30,10 +30,9 @@ json_t *rest_problem_document(const struct rest_problem *problem)
     return document;
 }
 
-static void rest_problem_send(struct http_exchange *x, int status, const json_t *document,
+void rest_problem_answer_text(struct http_exchange *x, int status, const char *text,
                               const struct http_msg_field *extra)
 {
-    CLEANUP(mem_release) char *text = json_dumps(document, JSON_COMPACT);
     char digits[DECIMAL_SIZE];
     const struct http_msg_field fields[] = {
         {SPAN("content-type"),
@@ -48,6 +47,13 @@ static void rest_problem_send(struct http_exchange *x, int status, const json_t 
         http_msg_body(x, SPAN("\n"));
     }
     http_msg_end(x, NULL, 0);
+}
+
+static void rest_problem_send(struct http_exchange *x, int status, const json_t *document,
+                              const struct http_msg_field *extra)
+{
+    CLEANUP(mem_release) char *text = json_dumps(document, JSON_COMPACT);
+    rest_problem_answer_text(x, status, text, extra);
 }
 
 void rest_problem_answer(struct http_exchange *x, const struct rest_problem *problem)

@@ -23,3 +23,6 @@ void rest_problem_answer(struct http_exchange *x, const struct rest_problem *pro
 /* extra: one more header field, or NULL. */
 void rest_problem_answer_json(struct http_exchange *x, const json_t *document,
                               const struct http_msg_field *extra);
+/* The same for a document that is already text. */
+void rest_problem_answer_text(struct http_exchange *x, int status, const char *text,
+                              const struct http_msg_field *extra);

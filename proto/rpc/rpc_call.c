@@ -381,6 +381,15 @@ void rpc_call_note_user(struct rpc_call *call, const char *address)
     strbuf_done(&users);
 }
 
+bool rpc_call_is_authorized(const struct rpc_call *call)
+{
+    struct rpc_caller now = call->caller;
+
+    if (call->exchange && now.identify)
+        now.identify(&now, &call->exchange->request);
+    return call->exchange && now.role == call->caller.role;
+}
+
 void rpc_call_send(struct rpc_call *call, const ProtobufCMessage *message)
 {
     assert(message->descriptor == call->method->out);

@@ -29,6 +29,8 @@ struct rpc_caller {
     char session[24];              /* set by the host: its login session, or "" */
     uint64_t node_id;              /* the calling cluster node, or 0 */
     void *line;                    /* set by the host: the call's connection */
+    /* Set by the host, or NULL: checks the request's credentials again, and updates `role`. */
+    void (*identify)(struct rpc_caller *caller, const struct http_msg *request);
 };
 
 /* The server; borrowed as long as calls are open. */
@@ -62,6 +64,7 @@ struct rpc_call {
     void *user;                      /* the handler's */
     const char *users;               /* see rpc_call_note_user(); NULL: none */
     const char *warning;             /* for the audit record; NULL: none */
+    void *precondition;              /* for its next proposal; NULL: none */
     void *host_data;                 /* the host's */
     struct rpc_frame_reader reader;  /* for a client stream */
     bool is_reading, is_over;        /* ended while reading: freed afterwards */
@@ -93,6 +96,10 @@ void rpc_call_expire(struct rpc_call *call);
 /* Notes for the audit record the address of a user whom the request names. call->users lists
  * them, separated by spaces, until it has about 2,000 bytes. */
 void rpc_call_note_user(struct rpc_call *call, const char *address);
+
+/* Streaming methods: whether the client is still there, and its credentials still give it the
+ * same role. */
+bool rpc_call_is_authorized(const struct rpc_call *call);
 
 /* Streaming methods: sends one message. */
 void rpc_call_send(struct rpc_call *call, const ProtobufCMessage *message);

@@ -126,15 +126,21 @@ static json_t *json_list(const ProtobufCMessage *message, const ProtobufCFieldDe
     return list;
 }
 
+static bool json_is_chosen(const ProtobufCMessage *message,
+                           const ProtobufCFieldDescriptor *field)
+{
+    const void *chosen = (const char *)message + field->quantifier_offset;
+    return !(field->flags & PROTOBUF_C_FIELD_FLAG_ONEOF) ||
+           *(const uint32_t *)chosen == field->id;
+}
+
 json_t *rpc_json_of(const ProtobufCMessage *message)
 {
     json_t *object = json_object();
     for (unsigned i = 0; i < message->descriptor->n_fields; i++) {
         const ProtobufCFieldDescriptor *field = &message->descriptor->fields[i];
         const char *base = (const char *)message;
-        const uint32_t chosen =
-            *(const uint32_t *)(const void *)(base + field->quantifier_offset);
-        if ((field->flags & PROTOBUF_C_FIELD_FLAG_ONEOF) && chosen != field->id)
+        if (!json_is_chosen(message, field))
             continue;
         json_t *value = field->label == PROTOBUF_C_LABEL_REPEATED
                             ? json_list(message, field)
@@ -147,4 +153,69 @@ json_t *rpc_json_of(const ProtobufCMessage *message)
         strbuf_done(&name);
     }
     return object;
+}
+
+static int json_append(const char *bytes, size_t size, void *out)
+{
+    strbuf_add(out, span_of(bytes, size));
+    return 0;
+}
+
+/* Appends the value and a comma, or returns false if json_value() has none. Messages and plain
+ * ASCII are written directly, and jansson writes the rest. */
+static bool json_write_value(const ProtobufCFieldDescriptor *field, const void *value,
+                             struct strbuf *out)
+{
+    const char *text = field->type == PROTOBUF_C_TYPE_STRING ? *(char *const *)value : NULL;
+    const char *end = text;
+
+    while (end && *end >= ' ' && *end <= '~' && *end != '"' && *end != '\\')
+        end++;
+    if (end && !*end) {
+        strbuf_add_byte(out, '"');
+        strbuf_add(out, span_of(text, (size_t)(end - text)));
+        strbuf_add_byte(out, '"');
+    } else if (field->type == PROTOBUF_C_TYPE_MESSAGE && *(void *const *)value) {
+        rpc_json_write(*(ProtobufCMessage *const *)value, out);
+    } else {
+        json_t *json = json_value(field, value);
+        if (!json)
+            return false;
+        (void)json_dump_callback(json, json_append, out, JSON_ENCODE_ANY);
+        json_decref(json);
+    }
+    strbuf_add_byte(out, ',');
+    return true;
+}
+
+static void json_write_end(const char *bracket, struct strbuf *out)
+{
+    out->size -= out->data[out->size - 1] == ',';
+    strbuf_add_text(out, bracket);
+}
+
+void rpc_json_write(const ProtobufCMessage *message, struct strbuf *out)
+{
+    strbuf_add_byte(out, '{');
+    for (unsigned i = 0; i < message->descriptor->n_fields; i++) {
+        const ProtobufCFieldDescriptor *field = &message->descriptor->fields[i];
+        const void *value = (const char *)message + field->offset;
+        const void *count = (const char *)message + field->quantifier_offset;
+        const size_t start = out->size;
+        if (!json_is_chosen(message, field))
+            continue;
+        strbuf_add_byte(out, '"');
+        json_name(field->name, out);
+        strbuf_add(out, SPAN("\":"));
+        if (field->label == PROTOBUF_C_LABEL_REPEATED) {
+            strbuf_add_byte(out, '[');
+            for (size_t k = 0; k < *(const size_t *)count; k++)
+                (void)json_write_value(
+                    field, *(const char *const *)value + k * json_element_size(field), out);
+            json_write_end("],", out);
+        } else if (!json_write_value(field, value, out)) {
+            out->size = start;
+        }
+    }
+    json_write_end("}", out);
 }

@@ -7,5 +7,10 @@
 #include <jansson.h>
 #include <protobuf-c/protobuf-c.h>
 
+struct strbuf;
+
+/* Appends the compact text of rpc_json_of(), without building the tree. */
+void rpc_json_write(const ProtobufCMessage *message, struct strbuf *out);
+
 /* Returns a new JSON object; the caller releases it with json_decref(). */
 json_t *rpc_json_of(const ProtobufCMessage *message);

@@ -216,7 +216,9 @@ static int rpc_json_input_list(struct rpc_json_input *in, const ProtobufCFieldDe
     const size_t path_size = in->path.size;
     int rc = json_is_array(list) ? 0 : rpc_json_input_refuse(in, "must be an array");
     for (size_t i = 0; rc == 0 && i < json_array_size(list); i++) {
-        strbuf_printf(&in->path, "[%zu]", i);
+        strbuf_add_byte(&in->path, '[');
+        strbuf_add_number(&in->path, i);
+        strbuf_add_byte(&in->path, ']');
         rc = rpc_json_input_value(in, field, json_array_get(list, i), out);
         rpc_json_input_leave(in, path_size);
     }

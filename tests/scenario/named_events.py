@@ -99,6 +99,18 @@ def roles_and_requests_are_checked():
 
 
 @case
+def a_revoked_token_loses_its_streams() -> None:
+    token = ask("apiTokens", "admin", {"holder": "leaver", "role": "viewer"}).json()
+    secret = next(value for value in token.values() if str(value).startswith("pat_"))
+    streams = [ask(path, headers={"Authorization": f"Bearer {secret}"}).iter_lines(None)
+               for path in (FOLLOW, "events")]
+    expect(all(next(streams[1]) for _ in range(3)), "a valid token lost its stream")
+    node().ctl("apitoken", "remove", token["name"])
+    heartbeats, events = sum(b"heartbeat" in line for line in streams[0]), len(list(streams[1]))
+    expect(heartbeats < 6 and events < 30, "a whole stream has 12 and 60:", heartbeats, events)
+
+
+@case
 def presence_resumes_and_hides_invisible_users():
     users = ["bob", "carol"]
     bob, reader = signed_in(node(), "bob"), Reader(users=users)

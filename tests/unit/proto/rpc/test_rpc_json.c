@@ -4,6 +4,7 @@
 
 #include <stdbool.h>
 
+#include "base/util/strbuf.h"
 #include "presenced/admin/v1/admin.pb-c.h"
 #include "proto/rpc/rpc_json.h"
 
@@ -30,6 +31,10 @@ static void fields_of_all_kinds(void **state)
               "\"priority\":-5,\"sinceUs\":\"18446744073709551615\",\"isOnline\":true,"
               "\"unacked\":\"0\"}],\"hasMore\":false,\"nextPageToken\":\"\","
               "\"total\":\"0\",\"silentNodes\":[],\"warning\":\"\"}");
+    struct strbuf written = {0};
+    rpc_json_write(&list.base, &written);
+    assert_string_equal(written.data, text);
+    strbuf_done(&written);
     free(text);
     json_decref(json);
 }
