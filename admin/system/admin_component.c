@@ -11,6 +11,7 @@
 #include "replication/raft/command.h"
 #include "replication/read/read.h"
 #include "replication/read/read_room.h"
+#include "replication/read/read_version.h"
 #include "replication/read/routing.h"
 #include "replication/replica.h"
 
@@ -31,6 +32,8 @@ static Admin__Setting *component_make(struct rpc_call *call, struct span name)
     setting->is_secret = true;
     setting->help = UNCONST("Secret of the component that serves this domain.");
     setting->is_set = true;
+    (void)read_version(services_context_view(call), STORE__PRECONDITION__KIND__SETTING,
+                       setting->name, &setting->version);
     return setting;
 }
 
@@ -116,5 +119,7 @@ void admin_component_set(struct rpc_call *call, const Admin__SetSettingRequest *
     body.name = request->name;
     body.value = request->value;
     call->user = request->name;
+    services_propose_expect(call, STORE__PRECONDITION__KIND__SETTING, request->name,
+                            request->version);
     services_propose(call, STORE_COMMAND(SETTING_SET, setting_set, &body), component_was_set);
 }

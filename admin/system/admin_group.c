@@ -19,6 +19,7 @@
 #include "replication/read/read_cursor.h"
 #include "replication/read/read_group.h"
 #include "replication/read/read_node.h"
+#include "replication/read/read_version.h"
 
 enum { GROUP_FALLBACK_S = 300, GROUP_FALLBACK_MAX_S = 7 * 24 * 3600, GROUPS_MAX = 64 };
 
@@ -31,6 +32,8 @@ static Admin__Group *group_describe(struct rpc_call *call, const Store__GroupRow
     Admin__Group *group = arena_zeroed(&call->arena, sizeof(*group));
     admin__group__init(group);
     group->name = rpc_call_text(call, row->name);
+    (void)read_version(services_context_view(call), STORE__PRECONDITION__KIND__GROUP, row->name,
+                       &group->version);
     group->is_ha = row->is_ha;
     group->mode = (Admin__GroupMode)(row->assignment + 1);
     group->fallback_seconds = row->fallback_s ? (int64_t)row->fallback_s : -1;
@@ -163,6 +166,8 @@ static void group_propose(struct rpc_call *call, const Admin__GroupRequest *requ
                       "the mode is invalid, or the fallback delay exceeds one week");
         return;
     }
+    services_propose_expect(call, STORE__PRECONDITION__KIND__GROUP, request->name,
+                            request->version);
     group_fill(request, put);
     put->name = request->name;
     call->user = request->name;
@@ -221,6 +226,8 @@ static void group_removed(struct rpc_call *call, const Store__Result *result)
 static void admin_group_remove(struct rpc_call *call, const Admin__RemoveGroupRequest *request)
 {
     Store__GroupRemove body = STORE__GROUP_REMOVE__INIT;
+    services_propose_expect(call, STORE__PRECONDITION__KIND__GROUP, request->name,
+                            request->version);
     body.name = request->name;
     call->user = request->name;
     services_propose(call, STORE_COMMAND(GROUP_REMOVE, group_remove, &body), group_removed);
@@ -230,7 +237,8 @@ static void admin_group_remove(struct rpc_call *call, const Admin__RemoveGroupRe
 
 static const struct rpc_method admin_group_methods[] = {
     ADMIN_METHOD(GroupService_Create, OPERATOR, admin_group_create),
-    ADMIN_METHOD(GroupService_Change, OPERATOR, admin_group_change),
+    /* It writes back the options that it does not change. */
+    ADMIN_METHOD_WITH(GroupService_Change, OPERATOR, admin_group_change, .is_consistent = true),
     ADMIN_METHOD(GroupService_List, VIEWER, admin_group_list),
     ADMIN_METHOD(GroupService_Remove, OPERATOR, admin_group_remove),
 };

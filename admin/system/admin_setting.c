@@ -23,6 +23,7 @@
 #include "replication/read/read_cursor.h"
 #include "replication/read/read_node.h"
 #include "replication/read/read_room.h"
+#include "replication/read/read_version.h"
 #include "replication/replica.h"
 
 #define SETTING_MASK "(secret)"
@@ -57,6 +58,8 @@ static Admin__Setting *setting_make(struct rpc_call *call, const struct settings
     setting->standard = UNCONST(key->standard);
     setting->help = UNCONST(key->help);
     setting->is_set = read_setting(view, key->name, &row) == 1;
+    (void)read_version(services_context_view(call), STORE__PRECONDITION__KIND__SETTING,
+                       key->name, &setting->version);
     settings_get_text(key, values, &text);
     if (key->is_secret && text.size) {
         strbuf_wipe(&text);
@@ -313,6 +316,8 @@ static void admin_setting_set(struct rpc_call *call, const Admin__SetSettingRequ
     Store__SettingSet body = STORE__SETTING_SET__INIT;
     body.name = UNCONST(key->name);
     body.value = setting_spelling(call, key, request->value);
+    services_propose_expect(call, STORE__PRECONDITION__KIND__SETTING, key->name,
+                            request->version);
     services_propose(call, STORE_COMMAND(SETTING_SET, setting_set, &body), setting_set);
 }
 

@@ -17,6 +17,7 @@
 #include "cluster/services/object/object_rpc.h"
 #include "cluster/services/object/object_secret.h"
 #include "presenced/admin/v1/admin.rpc.h"
+#include "proto/auth/address.h"
 #include "proto/rpc/rpc_call.h"
 #include "replication/apply/chat/apply_room.h"
 #include "replication/apply/refusal.h"
@@ -28,6 +29,8 @@
 #include "replication/read/read_removal.h"
 #include "replication/read/read_room.h"
 #include "replication/read/read_team.h"
+#include "replication/read/read_version.h"
+#include "replication/read/routing.h"
 
 enum {
     ROOM_PAGE_STANDARD = 100,
@@ -191,6 +194,8 @@ static void room_answer(struct rpc_call *call, const char *name, uint32_t page_s
     if (!row)
         return;
     Admin__Room *room = room_describe(call, span_text(name), row);
+    (void)read_version(services_context_view(call), STORE__PRECONDITION__KIND__ROOM, name,
+                       &room->version);
     room->options = room_options_of(row, &call->arena);
     room->notice = object_secret_notice(call, NULL);
     int rc = room_add_members(call, room, &members);
@@ -520,11 +525,26 @@ static void admin_room_update(struct rpc_call *call, const Admin__UpdateRoomRequ
     if (change.subject && strcmp(room_options_of(row, &call->arena)->subject,
                                  request->options ? request->options->subject : "") == 0)
         change.subject = NULL; /* a form sends it back unchanged */
+    services_propose_expect(call, STORE__PRECONDITION__KIND__ROOM, change.room,
+                            request->version);
     change.added_teams = request->add_teams;
     change.n_added_teams = request->n_add_teams;
     change.removed_teams = request->remove_teams;
     change.n_removed_teams = request->n_remove_teams;
     room_propose(call, &change, room_changed);
+}
+
+/* An address at a component, or that of a user here or at a peer. On error, fails the call. */
+static const char *room_member_address(struct rpc_call *call, const char *text)
+{
+    struct address address;
+
+    if (address_parse_in(span_text(text), &call->arena, &address) >= 0 &&
+        routing_of(services_context_view(call), span_text(directory_account_domain(call)),
+                   address.domain) == ROUTING_COMPONENT &&
+        address.local.size)
+        return arena_text(&call->arena, address_bare(&address));
+    return directory_account_colleague(call, text);
 }
 
 static void admin_room_affiliate(struct rpc_call *call, const Admin__AffiliateRequest *request)
@@ -545,9 +565,11 @@ static void admin_room_affiliate(struct rpc_call *call, const Admin__AffiliateRe
     change.room = admin_room_address(call, request->room);
     if (!change.room)
         return;
-    step.address = UNCONST(directory_account_colleague(call, request->user));
+    step.address = UNCONST(room_member_address(call, request->user));
     if (!step.address)
         return;
+    services_propose_expect(call, STORE__PRECONDITION__KIND__ROOM, change.room,
+                            request->version);
     step.affiliation = (Store__RoomAffiliation)affiliation;
     change.steps = steps;
     change.n_steps = 1;
@@ -572,6 +594,8 @@ static void admin_room_destroy(struct rpc_call *call, const Admin__DestroyRoomRe
     change.room = admin_room_address(call, request->room);
     if (!change.room)
         return;
+    services_propose_expect(call, STORE__PRECONDITION__KIND__ROOM, change.room,
+                            request->version);
     change.is_destroyed = true;
     change.reason = request->reason;
     room_propose(call, &change, room_destroyed);

@@ -8,6 +8,7 @@
 #include "replication/apply/apply_grace.h"
 #include "replication/apply/apply_group.h"
 #include "replication/apply/apply_node.h"
+#include "replication/apply/apply_object.h"
 #include "replication/apply/apply_probe.h"
 #include "replication/apply/apply_setting.h"
 #include "replication/apply/apply_source.h"
@@ -52,6 +53,7 @@
 #include "replication/raft/level.h"
 #include "replication/read/read_compliance.h"
 #include "replication/read/read_conversation.h"
+#include "replication/read/read_version.h"
 #include "replication/state/statedb.h"
 
 /* The maximum number of stored results per proposer. A header that asks for a larger window has
@@ -530,6 +532,17 @@ bool applier_concerns_cluster(const Store__Command *command)
     }
 }
 
+static bool applier_has_version(struct apply *a, const Store__Precondition *expected)
+{
+    uint64_t version = 0;
+
+    if (expected->kind == STORE__PRECONDITION__KIND__USER)
+        version = apply_object_user_version(a, span_text(expected->name));
+    else
+        (void)apply_checked(a, read_version(a->view, expected->kind, expected->name, &version));
+    return version == expected->version;
+}
+
 int applier_apply(struct statedb_batch *batch, uint64_t index,
                   const struct command_header *header, const Store__Command *command,
                   struct arena *arena, Store__Result *ret_result)
@@ -553,6 +566,8 @@ int applier_apply(struct statedb_batch *batch, uint64_t index,
         const bool is_known = applier_is_known(&a, header);
         if (!command || !is_known || command_level(command) > header->level)
             apply_outcome(&a, STORE__RESULT__OUTCOME__MALFORMED);
+        else if (command->precondition && !applier_has_version(&a, command->precondition))
+            apply_refuse(&a, REFUSAL_OTHER_VERSION);
         else if (apply_session_origin(&a, applier_origin(command)))
             applier_dispatch(&a, command);
         if (command)

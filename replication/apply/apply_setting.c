@@ -7,6 +7,7 @@
 #include "replication/apply/compliance/apply_holds.h"
 #include "replication/apply/peer/apply_component.h"
 #include "replication/apply/peer/apply_federation.h"
+#include "replication/raft/level.h"
 #include "replication/read/read_compliance.h"
 
 enum { SETTING_NAME_MAX = 128, SETTING_VALUE_MAX = 64 * 1024 }; /* bytes */
@@ -30,6 +31,7 @@ void apply_setting_set(struct apply *a, const Store__SettingSet *c)
     const struct read_grace grace = apply_grace(a);
     Store__SettingRow row = STORE__SETTING_ROW__INIT;
     row.value = c->value;
+    row.index = apply_has_level(a, LEVEL_PRECONDITIONS) ? a->index : 0;
     keyspace_text(&a->key, a->group, span_text(c->name));
     if (c->value[0])
         apply_put(a, KEYSPACE_SETTINGS, &row.base);

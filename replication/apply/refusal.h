@@ -68,6 +68,7 @@
     X(REFUSAL_OFFLINE, "offline")                                                              \
     X(REFUSAL_OTHER_AUTHORITY, "other-authority")                                              \
     X(REFUSAL_OTHER_VALUE, "other-value")                                                      \
+    X(REFUSAL_OTHER_VERSION, "other-version")                                                  \
     X(REFUSAL_OVER_QUOTA, "over-quota")                                                        \
     X(REFUSAL_PASSWORD, "password")                                                            \
     X(REFUSAL_PRECONDITION, "precondition")                                                    \

@@ -141,6 +141,7 @@ static const struct command_level_rule level_rules[] = {
     {STORE__COMMAND__BODY_PEER_CHANGE, &peering__room_update__descriptor,
      "is_archiving_inverted", 4},
     {STORE__COMMAND__BODY__NOT_SET, &store__command__descriptor, "sources", 3}, /* any body */
+    {STORE__COMMAND__BODY__NOT_SET, &store__command__descriptor, "precondition", 4},
 };
 
 const struct command_level_table command_level_rules = {
@@ -224,7 +225,7 @@ uint8_t command_level_by(const struct command_level_table *table, const Store__C
 {
     for (size_t i = 0; i < table->count; i++)
         if ((table->rules[i].body && table->rules[i].body == command->body_case) ||
-            command->n_sources > 0)
+            command->n_sources > 0 || command->precondition)
             return level_of_message(table, command->body_case, &command->base);
     return 0;
 }

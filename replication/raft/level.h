@@ -80,4 +80,5 @@ enum {
     LEVEL_GRACE = 4,           /* deletion in two steps */
     LEVEL_COMPONENT_ROOMS = 4, /* components use the commands of federation, and upload */
     LEVEL_WEBHOOKS = 4,
+    LEVEL_PRECONDITIONS = 4,
 };

@@ -14,8 +14,10 @@ import pathlib
 import re
 import ssl
 import sys
+from typing import Any
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
+import api_actions
 import api_clients
 import cases
 from api_clients import snake_case, used_schemas
@@ -345,6 +347,88 @@ def a_stale_version_stops_every_write():
 # ---- Other routes
 
 
+def whole_state() -> dict[str, Any]:
+    """What callers can set, by paths such as `rooms/hall/options/name`."""
+    state = {kind.collection[4:]: [
+        {key: value for key, value in one.items() if not kind.fields[key].get("readOnly")}
+        for reply in [http("GET", kind.collection)] for one in reply.get("objects", [reply])]
+        for kind in kinds() if kind.node is central()}
+    for path in ("users", "teams", "rooms", "groups", "settings", "contactGroups", "apiTokens",
+                 "adminCertificates", "peers", "rosters?user=ann"):
+        reply = http("GET", f"/v1/{path}")
+        state[path.partition("?")[0]] = next(v for v in reply.values() if isinstance(v, list))
+    for group in state["groups"]:
+        group["nodes"] = [node["name"] for node in group["nodes"]]
+    for team in state["teams"]:
+        team["users"] = http("GET", "/v1/teams:listUsers", params={"team": team["team"]})["users"]
+    state["rooms"] = [http("GET", f"/v1/rooms/{room['room']}") for room in state["rooms"]]
+    return dict(api_actions.leaves(state))
+
+
+@functools.cache
+def actions() -> dict[str, tuple[str, str, dict[str, Any]]]:
+    """The verb, path and request schema of each route that is no GET and no write of a kind."""
+    known = {f"{kind.service}_{word}" for kind in kinds()
+             for word in ("Create", "Update", "Delete")}
+    schemas = document()["components"]["schemas"]
+    return {one["operationId"]: (verb, path, schemas[one["x-request"]["$ref"].rpartition("/")[2]])
+            for verb in ("post", "patch", "delete") for path, one in operations(verb).items()
+            if one["operationId"] not in known and path != "/v1/health:check"}  # gRPC's own
+
+
+def act(name: str, request: dict[str, Any]) -> Any:
+    reply = rpc(central(), *name.split("_"), request)
+    if getattr(reply, "DESCRIPTOR", None) and reply.DESCRIPTOR.name == "Job":
+        cases.wait_for(name, lambda: int(http("GET", f"/v1/jobs/{reply.name}")["finishedUs"]), 60)
+    return reply
+
+
+def version_at(path: str) -> str:
+    reply = http("GET", f"/v1/{path}")
+    return str(reply.get("groups", [reply])[0]["version"])
+
+
+@case
+def every_action_changes_only_what_was_set() -> None:
+    """A route without a sample gets only names, and must change nothing."""
+    central().add_users("ann")
+    faults, state, former = [], whole_state(), dict[str, str]()
+    samples = api_actions.samples(central().name)
+    samples += [api_actions.Sample(name, {key: "ann" for key in ("name", "user")
+                                          if key in schema.get("properties", ())}, None)
+                for name, (_, _, schema) in actions().items()
+                if name not in {sample.name for sample in samples}]
+    for name, request, changed, subject in samples:
+        verb, path, _ = actions()[name]
+        if subject:
+            version, stale = version_at(subject), former.get(subject, "2")
+            http(verb, path.format(**request), request, headers={"If-Match": f'"{stale}"'},
+                 status=409)
+            expect(act(name, request | {"version": stale}) == "ABORTED", name)
+            expect(whole_state() == state, name, "has an effect with a stale version")
+            request["version"] = version
+            if name not in api_actions.KEEP_VERSION:
+                former[subject] = version
+        reply, before, state = act(name, request), state, whole_state()
+        keys = {key for key in before | state if before.get(key) != state.get(key)}
+        others = sorted(key for key in keys if not (changed and re.match(changed, key)))
+        if others or (changed and not keys) or (changed is not None and isinstance(reply, str)):
+            faults.append(f"\n{name}: {others or reply}")
+    expect(not faults, *faults)
+
+
+@case
+def writing_back_a_setting_changes_no_value() -> None:
+    def values() -> dict[str, str]:
+        return {one["name"]: one["value"] for one in http("GET", "/v1/settings")["settings"]}
+
+    before = values()
+    for one in http("GET", "/v1/settings")["settings"]:
+        http("PATCH", f"/v1/settings/{one['name']}", {"value": one["value"],
+                                                      "version": one["version"]})
+    expect(values() == before, values().items() ^ before.items())
+
+
 @case
 def the_schema_suits_generators():
     changes = [one["requestBody"] for verb in ("patch", "post") for one in operations(verb).values()
@@ -376,7 +460,9 @@ def a_room_changes_only_what_was_set():
 def ambiguous_requests_get_a_warning():
     path = "/v1/users/carol:setDisabled"
     expect(not http("POST", path, {"isDisabled": False})["warning"])
-    ignored = http("POST", path, {"is_disabled": True}, headers={"If-Match": '"2"'})
+    expect(not http("POST", path, {"is_disabled": True})["warning"])
+    ignored = http("POST", "/v1/users", {"user": "erin", "password": "x"},
+                   headers={"If-Match": '"2"'})
     expect(ignored["warning"].startswith("If-Match is ignored"), ignored)
     listed = http("GET", "/v1/users?isDisabled=false")
     expect(any(user["isDisabled"] for user in listed["users"]) and listed["warning"], listed)

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """A component is like a federated server: in our rooms, with its own rooms, and for uploads."""
 
+import contextlib
 import html
 import pathlib
 import re
@@ -11,10 +12,11 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 from cases import case, expect, wait_for
 from clusterwork import close, cluster, online, resume
-from component_wire import GATEWAY, component, configured
-from provisioning import web_session
-from server import DOMAIN
-from wire import SM, show
+from component_wire import GATEWAY, SECRET, component, configured
+from provisioning import ctl_json, web_session
+from released import PREVIOUS, released_build
+from server import DOMAIN, Server
+from wire import SM, show, signed_in
 
 BOT, CHANNEL = f"bot@{GATEWAY}/a", f"channel@{GATEWAY}"
 MUC = "http://jabber.org/protocol/muc"
@@ -70,8 +72,7 @@ def it_is_an_occupant():
     alice.wait_message("meanwhile")
     gateway = component(nodes[2])
     gateway.until("meanwhile")
-    alice.ask(f"<query xmlns='{MUC}#admin'><item jid='bot@{GATEWAY}' affiliation='outcast'/>"
-              "</query>", "set", room)
+    nodes[0].ctl("room", "affiliate", "ops", f"bot@{GATEWAY}", "outcast")
     gateway.until("code='301'")
     alice.leave()
     gateway.socket.close()
@@ -124,6 +125,36 @@ def unread_messages_outlast_its_connection():
     presence_of(alice, f"{room}/bot", "unavailable")
     alice.leave()
     gateway.socket.close()
+
+
+@case
+def unread_messages_outlast_an_upgrade() -> None:
+    """Command level 3 has other rows for messages and subscription stanzas."""
+    with contextlib.closing(Server()) as node:
+        new, node.build = node.build, released_build(PREVIOUS)
+        node.start().stop()
+        node.build = new
+        node.write_config("defer_upgrade: true\n")
+        node.start().add_users("alice")
+        node.ctl("setting", "set", f"component.{GATEWAY}", "--password-stdin", stdin=SECRET + "\n")
+        node.ctl("setting", "set", "xmpp.component_ping", "true")
+        for level, wanted in ((3, ["0"]), (4, ["0", "1"]), (4, ["2"])):
+            expect(ctl_json(node, "cluster", "status")["commandLevel"] == level)
+            gateway, alice = component(node), signed_in(node, "alice")
+            contact = f"c{wanted[-1]}@{GATEWAY}"
+            gateway.send(f"<presence from='{contact}' to='alice@{DOMAIN}' type='subscribe'/>")
+            presence_of(alice, contact, "subscribe")
+            alice.send(f"<presence to='{contact}' type='subscribed'/>")
+            alice.message(BOT, wanted[-1])
+            got = gateway.until("'subscribed'", f"<body>{wanted[-1]}<")
+            expect(re.findall("<body>(.)", got) == wanted, got)
+            for _ in range(3 if level == 4 else 0):  # commits, of which the first confirms all
+                node.ctl("setting", "set", "xmpp.component_ping", "false")
+            alice.leave()
+            gateway.socket.close()
+            node.stop()
+            node.write_config()
+            node.start()
 
 
 @case

@@ -7,6 +7,7 @@
 #include "base/util/mem.h"
 #include "cluster/cluster.h"
 #include "cluster/services/core/services_context.h"
+#include "replication/apply/refusal.h"
 #include "replication/raft/command.h"
 #include "replication/raft/proposal.h"
 #include "replication/raft/proposal_queue.h"
@@ -81,6 +82,12 @@ bool services_propose_succeeded(struct rpc_call *call, int rc, const Store__Resu
 
     if (rc < 0) {
         pending_call_fail(call, rc);
+        return false;
+    }
+    if (result->outcome == STORE__RESULT__OUTCOME__REFUSED &&
+        refusal_of(result) == REFUSAL_OTHER_VERSION) {
+        rpc_call_fail(call, RPC_STATUS_ABORTED, "read it again, and repeat the change",
+                      "the given version is not the current one; nothing was changed");
         return false;
     }
     if (result->outcome != STORE__RESULT__OUTCOME__MALFORMED)
@@ -186,10 +193,24 @@ static void pending_call_reply(int rc, const Store__Result *result, void *arg)
         pending->done(pending->call, result);
 }
 
+void services_propose_expect(struct rpc_call *call, Store__Precondition__Kind kind,
+                             const char *name, uint64_t version)
+{
+    Store__Precondition *expected = arena_zeroed(&call->arena, sizeof(*expected));
+
+    store__precondition__init(expected);
+    expected->kind = kind;
+    expected->name = UNCONST(name);
+    expected->version = version;
+    call->precondition = version ? expected : NULL;
+}
+
 void services_propose(struct rpc_call *call, const Store__Command *command,
                       void (*done)(struct rpc_call *call, const Store__Result *result))
 {
     struct pending_call_new *pending = arena_zeroed(&call->arena, sizeof(*pending));
     *pending = (struct pending_call_new){.call = call, .done = done};
-    services_propose_for(services_context_of(call), command, pending_call_reply, pending);
+    Store__Command guarded = *command;
+    guarded.precondition = STEAL(call->precondition);
+    services_propose_for(services_context_of(call), &guarded, pending_call_reply, pending);
 }

@@ -21,6 +21,11 @@ struct services_context;
 void services_propose(struct rpc_call *call, const Store__Command *command,
                       void (*done)(struct rpc_call *call, const Store__Result *result));
 
+/* Makes the call's next services_propose() fail with ABORTED unless the subject has this
+ * version when the command is applied. Version 0 matches any. The name is borrowed. */
+void services_propose_expect(struct rpc_call *call, Store__Precondition__Kind kind,
+                             const char *name, uint64_t version);
+
 /* Proposes without a call. done is called exactly once, possibly before this returns: with 0
  * and the result (borrowed), or with an error of proposal.h and NULL. */
 typedef void (*services_propose_fn)(int rc, const Store__Result *result, void *arg);

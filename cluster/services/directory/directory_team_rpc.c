@@ -21,6 +21,7 @@
 #include "replication/read/read_node.h"
 #include "replication/read/read_removal.h"
 #include "replication/read/read_team.h"
+#include "replication/read/read_version.h"
 
 enum { TEAM_PAGE_MAX = 1000 };
 enum { TEAM_ROLE_USERS_MAX = 1000 }; /* one log entry changes all of their accounts */
@@ -117,6 +118,8 @@ static void team_answer(struct rpc_call *call)
         team_fail_unknown(call, name); /* removed meanwhile */
         return;
     }
+    (void)read_version(services_context_view(call), STORE__PRECONDITION__KIND__TEAM, name,
+                       &team->version);
     team_check_admins(call, edit->former);
     if (call->warning)
         team->warning = UNCONST(call->warning);
@@ -174,6 +177,8 @@ static void directory_team_rpc_change(struct rpc_call *call,
     if (!change.leaving ||
         (request->n_leaving > 0 && !team_may_lose_users(call, request->team)))
         return;
+    services_propose_expect(call, STORE__PRECONDITION__KIND__TEAM, request->team,
+                            request->version);
     team_propose(call, team_begin_edit(call, change), team_changed);
 }
 
@@ -230,6 +235,8 @@ static void directory_team_rpc_remove(struct rpc_call *call,
         if (removal->answer.n_rooms >= APPLY_ROOM_TEAM_ROOMS_MAX)
             break;
     }
+    services_propose_expect(call, STORE__PRECONDITION__KIND__TEAM, request->team,
+                            request->version);
     call->user = removal;
     team_remove_next(call);
 }
@@ -299,6 +306,8 @@ static void directory_team_rpc_link(struct rpc_call *call,
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, NULL,
                       "a team is a member of at most %d rooms", (int)APPLY_ROOM_TEAM_ROOMS_MAX);
     } else {
+        services_propose_expect(call, STORE__PRECONDITION__KIND__TEAM, request->team,
+                                request->version);
         change.team = request->other;
         change.merged_into = request->team;
         change.is_new = !team;
@@ -386,6 +395,8 @@ static void directory_team_rpc_unlink(struct rpc_call *call,
     change.unlink = arena_zeroed(&call->arena, sizeof(*change.unlink));
     store__team_link__init(change.unlink);
     change.unlink->directory = request->directory;
+    services_propose_expect(call, STORE__PRECONDITION__KIND__TEAM, request->team,
+                            request->version);
     if (stays_linked)
         team_begin_separation(call, (struct team_edit){change, team});
     else
@@ -414,6 +425,8 @@ static void directory_team_rpc_set_role(struct rpc_call *call,
         return;
     }
     change.team = request->team;
+    services_propose_expect(call, STORE__PRECONDITION__KIND__TEAM, request->team,
+                            request->version);
     change.role = arena_zeroed(&call->arena, sizeof(*change.role));
     store__user_role__init(change.role);
     if (!is_none)
@@ -518,6 +531,8 @@ static void directory_team_rpc_list_users(struct rpc_call *call,
         return;
     }
     Admin__ListTeamUsersResponse answer = ADMIN__LIST_TEAM_USERS_RESPONSE__INIT;
+    (void)read_version(services_context_view(call), STORE__PRECONDITION__KIND__TEAM,
+                       request->team, &answer.version);
     answer.users = (Admin__TeamUser **)page.items;
     answer.n_users = page.count;
     answer.total = page.total;

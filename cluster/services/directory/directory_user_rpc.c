@@ -335,7 +335,7 @@ static void user_derived(int rc, void *arg)
 }
 
 static void user_change_begin(struct rpc_call *call, Store__UserPut__Mode mode,
-                              const char *user, const char *password)
+                              const char *user, const char *password, uint64_t version)
 {
     struct services_context *services = services_context_of(call);
     const char *name = mode == STORE__USER_PUT__MODE__CREATE ? user_to_create(call, user)
@@ -358,6 +358,7 @@ static void user_change_begin(struct rpc_call *call, Store__UserPut__Mode mode,
         return;
     }
     struct user_change *change = arena_zeroed(&call->arena, sizeof(*change));
+    services_propose_expect(call, STORE__PRECONDITION__KIND__USER, name, version);
     change->mode = mode;
     change->entry = entry;
     change->name = name;
@@ -371,13 +372,14 @@ static void user_change_begin(struct rpc_call *call, Store__UserPut__Mode mode,
 static void directory_user_rpc_create(struct rpc_call *call,
                                       const Admin__CreateUserRequest *request)
 {
-    user_change_begin(call, STORE__USER_PUT__MODE__CREATE, request->user, request->password);
+    user_change_begin(call, STORE__USER_PUT__MODE__CREATE, request->user, request->password, 0);
 }
 
 static void directory_user_rpc_set_password(struct rpc_call *call,
                                             const Admin__SetPasswordRequest *request)
 {
-    user_change_begin(call, STORE__USER_PUT__MODE__REPLACE, request->user, request->password);
+    user_change_begin(call, STORE__USER_PUT__MODE__REPLACE, request->user, request->password,
+                      request->version);
 }
 
 /* ---- SetDisabled and SetRole ------------------------------------------------------------ */
@@ -436,7 +438,10 @@ static void directory_user_rpc_switch(struct rpc_call *call,
     CLEANUP(object_batch_done) struct object_batch batch = {0};
     Admin__EndUser *user = NULL;
     const char *name = user_to_change(call, request->user);
-    if (!name || (request->is_disabled && user_keep_disabled(call, name)))
+    if (!name)
+        return;
+    services_propose_expect(call, STORE__PRECONDITION__KIND__USER, name, request->version);
+    if (request->is_disabled && user_keep_disabled(call, name))
         return;
     const struct statedb_view *view = replica_view(services_context_of(call)->replica);
     call->user = rpc_call_text(call, name);
@@ -467,6 +472,7 @@ static void directory_user_rpc_set_role(struct rpc_call *call,
     user_role.role = is_none ? (char *)"" : request->role;
     body.user = UNCONST(name);
     body.role = &user_role;
+    services_propose_expect(call, STORE__PRECONDITION__KIND__USER, name, request->version);
     user_propose(call, name, STORE_COMMAND(USER_UPDATE, user_update, &body));
 }
 
