@@ -81,4 +81,6 @@ enum {
     LEVEL_COMPONENT_ROOMS = 4, /* components use the commands of federation, and upload */
     LEVEL_WEBHOOKS = 4,
     LEVEL_PRECONDITIONS = 4,
+    LEVEL_OWNERS_LEAVE = 4, /* unregistering from a room ends any affiliation */
+    LEVEL_RECENT_ANNOUNCEMENTS = 4,
 };

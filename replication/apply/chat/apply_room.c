@@ -331,6 +331,7 @@ static void room_retract(struct apply *a, struct room_change *ch, const Store__R
 static void room_step(struct apply *a, struct room_change *ch, const Store__RoomStep *s)
 {
     const Store__RoomAffiliation mine = ch->by.affiliation;
+    struct span successor;
 
     switch (s->kind) {
     case STORE__ROOM_STEP__KIND__AFFILIATE:
@@ -345,9 +346,14 @@ static void room_step(struct apply *a, struct room_change *ch, const Store__Room
                        s->reason);
         break;
     case STORE__ROOM_STEP__KIND__UNREGISTER:
+        if (mine == ROOM_PRIVILEGE_OWNER && apply_has_level(a, LEVEL_OWNERS_LEAVE) &&
+            apply_room_row_successor(a, &ch->room, &successor))
+            room_affiliate(a, ch, successor, mine, UNCONST(""), s->reason);
         room_affiliate(a, ch, ch->user,
-                       mine == ROOM_PRIVILEGE_MEMBER ? ROOM_PRIVILEGE_NONE : mine, s->nick,
-                       s->reason);
+                       mine == ROOM_PRIVILEGE_MEMBER || apply_has_level(a, LEVEL_OWNERS_LEAVE)
+                           ? ROOM_PRIVILEGE_NONE
+                           : mine,
+                       s->nick, s->reason);
         break;
     case STORE__ROOM_STEP__KIND__RETRACT:
         room_retract(a, ch, s);

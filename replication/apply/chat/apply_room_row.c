@@ -15,6 +15,7 @@
 #include "replication/raft/level.h"
 #include "replication/read/read_archive.h"
 #include "replication/read/read_room.h"
+#include "replication/read/routing.h"
 
 enum { ROOM_ROW_EXPIRY_STEP = 64 }; /* tombstones */
 enum { ROOM_ROW_PERSON_MAX = 64 };  /* further sessions of a user count as people */
@@ -314,6 +315,31 @@ static void room_row_reserve(struct apply *a, struct span room, struct span addr
         keyspace_room_text(&a->key, a->group, KEYSPACE_ROOM_RESERVED, room, span_text(nick));
         apply_put_bytes(a, KEYSPACE_ROOMS, address);
     }
+}
+
+bool apply_room_row_successor(struct apply *a, const struct apply_room_row *room,
+                              struct span *ret_user)
+{
+    const Store__RoomMemberRow *best = NULL;
+
+    keyspace_room(&a->key, a->group, KEYSPACE_ROOM_MEMBER, room->name);
+    const struct apply_list all = apply_list_prefix(a, KEYSPACE_ROOMS, SIZE_MAX);
+    for (size_t i = 0; room->row->owner_count == 1 && i < all.count; i++) {
+        const Store__RoomMemberRow *m =
+            APPLY_UNPACK(a, all.rows[i].value, store__room_member_row);
+        const struct span user = keyspace_text_at(all.rows[i].key, 1);
+        if (!m || m->affiliation < ROOM_PRIVILEGE_MEMBER ||
+            m->affiliation == ROOM_PRIVILEGE_OWNER ||
+            (best &&
+             (m->affiliation == best->affiliation ? m->stamp_us >= best->stamp_us
+                                                  : m->affiliation < best->affiliation)) ||
+            apply_room_row_is_domain(a, user) ||
+            !(apply_is_local(a, user) || apply_peer_of(a, user) > ROUTING_FEDERATION))
+            continue;
+        best = m;
+        *ret_user = user;
+    }
+    return best != NULL;
 }
 
 void apply_room_row_put_member(struct apply *a, struct apply_room_row *room,

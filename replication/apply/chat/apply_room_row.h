@@ -57,6 +57,10 @@ void apply_room_row_set_archive(struct apply *a, const struct apply_room_row *ro
 /* As read_room_affiliation(). */
 Store__RoomAffiliation apply_room_row_affiliation(struct apply *a, struct span room,
                                                   struct span address);
+/* Finds who follows a room's only owner: the earliest admin, or else the earliest member. Users
+ * of other servers do not count. */
+bool apply_room_row_successor(struct apply *a, const struct apply_room_row *room,
+                              struct span *ret_user);
 /* AFFILIATION_NONE deletes the row. */
 void apply_room_row_put_member(struct apply *a, struct apply_room_row *room,
                                struct span address, const Store__RoomMemberRow *member);

@@ -81,6 +81,32 @@ static const struct roomcase owners[] = {
      "", "destroyed:new@conference.demo.example; ended:Al:m-", NULL},
 };
 
+static const struct roomcase leavers[] = {
+    {"created", 0, ROOMCASE_CREATE, "p", "", "", "configured", ""},
+    {"an owner", 0, ROOMCASE_AFFILIATE, STORE_ALICE, "o", "", "affiliated:" STORE_ALICE ":o",
+     ""},
+    {"a member", 0, ROOMCASE_AFFILIATE, BOB, "m", "", "affiliated:" BOB ":m", ""},
+    {"an admin", 0, ROOMCASE_AFFILIATE, CAROL, "a", "", "affiliated:" CAROL ":a", ""},
+    {"an external admin", 0, ROOMCASE_AFFILIATE, "a@other.test", "a", "",
+     "affiliated:a@other.test:a", ""},
+    {"the admin follows the owner", 'a', ROOMCASE_UNREGISTER, "", "", "",
+     "affiliated:" CAROL ":o; affiliated:" STORE_ALICE ":n", ""},
+    {"then the member", 'c', ROOMCASE_UNREGISTER, "", "", "",
+     "affiliated:" BOB ":o; affiliated:" CAROL ":n", ""},
+    {"then nobody", 'b', ROOMCASE_UNREGISTER, "", "", "", "affiliated:" BOB ":n", ""},
+};
+
+static void an_owner_who_leaves_passes_the_room_on(void **state)
+{
+    struct store s;
+
+    (void)state;
+    roomcase_populate(&s);
+    (void)store_upgrade(&s);
+    roomcase_run(&s, leavers, COUNT_OF(leavers));
+    store_close(&s);
+}
+
 static void rights_follow_affiliations(void **state)
 {
     (void)state;
@@ -210,6 +236,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(rights_follow_affiliations),
+        cmocka_unit_test(an_owner_who_leaves_passes_the_room_on),
         cmocka_unit_test(registration_and_owner_operations),
         cmocka_unit_test(all_steps_are_done_or_none),
         cmocka_unit_test(members_are_limited),
