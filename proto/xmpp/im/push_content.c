@@ -25,6 +25,14 @@ static bool push_content_is_invitation(const struct xml_node *message)
            (muc && xml_node_child(muc, "invite", XMPP_NS_MUC_USER));
 }
 
+/* XEP-0384: an empty message only manages the keys. */
+static bool push_content_is_key_exchange(const struct xml_node *message)
+{
+    const struct xml_node *omemo = xml_node_child(message, "encrypted", NULL);
+    return omemo && xml_node_child(omemo, "header", NULL) &&
+           !xml_node_child(omemo, "payload", NULL);
+}
+
 struct push_content push_content_of(const struct xml_node *message, struct arena *arena)
 {
     const struct xml_node *body = xml_node_child(message, "body", XMPP_NS_CLIENT);
@@ -35,7 +43,7 @@ struct push_content push_content_of(const struct xml_node *message, struct arena
         content.kind = PUSH_CONTENT_CALL;
     else if (push_content_is_invitation(message))
         content.kind = PUSH_CONTENT_INVITATION;
-    else if (body || content.is_encrypted)
+    else if ((body || content.is_encrypted) && !push_content_is_key_exchange(message))
         content.kind = PUSH_CONTENT_MESSAGE;
     return content;
 }

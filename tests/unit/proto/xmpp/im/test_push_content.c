@@ -20,6 +20,8 @@ static const struct content_case {
     {"OMEMO hides its fallback",
      MESSAGE("<encrypted xmlns='urn:xmpp:omemo:2'/><body>encrypted</body>"), "message", "",
      false},
+    {"OMEMO key exchange", MESSAGE("<encrypted xmlns='urn:xmpp:omemo:2'><header/></encrypted>"),
+     "", "", false},
     {"OpenPGP", MESSAGE("<openpgp xmlns='urn:xmpp:openpgp:0'/>"), "message", "", false},
     {"call", MESSAGE("<propose xmlns='urn:xmpp:jingle-message:0'/>"), "call", "", false},
     {"end of a call", MESSAGE("<retract xmlns='urn:xmpp:jingle-message:0'/>"), "", "", false},
