@@ -169,6 +169,14 @@ bool stanza_payload_compose(struct span payload, struct span state, bool is_forc
     return true;
 }
 
+void stanza_payload_adopt(struct span payload, struct span other, struct strbuf *out)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    strbuf_add_text(out, "");
+    stanza_payload_copy(stanza_payload_parse(other, &arena), STANZA_PAYLOAD_STATE, out);
+    stanza_payload_copy(stanza_payload_parse(payload, &arena), STANZA_PAYLOAD_OTHER, out);
+}
+
 void stanza_payload_save(struct span payload, struct strbuf *out)
 {
     CLEANUP(arena_done) struct arena arena = {0};
@@ -187,10 +195,7 @@ bool stanza_payload_restore(struct span payload, struct strbuf *out)
     const struct xml_node *saved = xml_node_child(shown, "own", STANZA_PAYLOAD_OWN);
     if (!saved)
         return false;
-    strbuf_add_text(out, "");
-    stanza_payload_copy(stanza_payload_parse(xml_node_attr(saved, "state"), &arena),
-                        STANZA_PAYLOAD_STATE, out);
-    stanza_payload_copy(shown, STANZA_PAYLOAD_OTHER, out);
+    stanza_payload_adopt(payload, xml_node_attr(saved, "state"), out);
     return true;
 }
 

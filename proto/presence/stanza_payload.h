@@ -33,6 +33,9 @@ const char *stanza_payload_show(struct span payload);
 bool stanza_payload_compose(struct span payload, struct span state, bool is_forced,
                             struct strbuf *out);
 
+/* Appends the payload with the <show/>, <status/> and <activities/> of another. */
+void stanza_payload_adopt(struct span payload, struct span other, struct strbuf *out);
+
 /* Appends an element that holds the payload's <show/>, <status/> and <activities/>. If a
  * payload has that element, stanza_payload_restore() appends it as it was before, and returns
  * true. */

@@ -46,6 +46,7 @@ struct session {
     uint64_t spool_sequence; /* of its last spooled message */
     /* advertised resume window; a shorter setting does not reduce it */
     uint32_t window_reported_ms;
+    bool is_page_closed; /* its client will not resume it, but a reload may replace it */
     struct fanout_limit reach;
 
     /* Output to the client. */

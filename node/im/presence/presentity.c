@@ -13,6 +13,7 @@
 #include "node/im/hub/hub_link.h"
 #include "node/im/hub/hub_read.h"
 #include "node/im/presence/availability.h"
+#include "node/im/presence/detached_status.h"
 #include "node/im/presence/lamp_policy.h"
 #include "node/im/presence/temporary_presence.h"
 #include "proto/presence/peer_state.h"
@@ -484,6 +485,7 @@ static void presentity_publish(struct user *u, const struct composition *c)
 static void presentity_compose(struct im_worker *w, struct span user)
 {
     struct user *u = user_find(w, user);
+    detached_status_follow(u);
     const bool is_wanted = hub_link_wants(w, user);
     const struct composition c = presentity_merge(w, user, is_wanted);
     if (u || c.published)
@@ -526,7 +528,8 @@ void presentity_changed(struct im_worker *w, struct span user)
 {
     struct presentity_queue *q = &w->presentities;
     hub_read_changed(w, user);
-    if (w->is_closing || !presentity_is_composed(w, user))
+    if (w->is_closing ||
+        !(presentity_is_composed(w, user) || detached_status_applies(user_find(w, user))))
         return;
     if (q->users.size == 0) {
         q->turn =

@@ -15,6 +15,8 @@
 #include "node/im/message/delivery.h"
 #include "node/im/message/inbox.h"
 #include "node/im/presence/availability.h"
+#include "node/im/presence/detached_status.h"
+#include "node/im/presence/presentity.h"
 #include "node/im/presence/temporary_presence.h"
 #include "node/im/room/occupancy.h"
 #include "node/im/session/resumption.h"
@@ -322,6 +324,8 @@ void session_teardown_detach(struct session *s)
     progress_flush_session(s);
     live_send_update(s, 0, NULL);
     session_teardown_wait(s);
+    if (detached_status_applies(s->user))
+        presentity_changed(s->worker, s->live.bare);
 }
 
 void session_teardown_disconnect(struct session *s)
