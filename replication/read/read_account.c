@@ -84,3 +84,19 @@ int read_account_announcement(const struct statedb_view *view, Store__Announce__
     keyspace_announcement(&key, KEYSPACE_GROUP, kind);
     return READ_ROW(view, KEYSPACE_CLUSTER, &key, store__announcement_row, ret_row);
 }
+
+struct read_account_announcements
+read_account_announcements_open(const struct statedb_view *view, int *ret_rc)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+
+    keyspace_cluster(&key, KEYSPACE_GROUP, KEYSPACE_CLUSTER_ANNOUNCEMENT);
+    return (struct read_account_announcements){
+        .cursor = read_cursor_prefix(view, KEYSPACE_CLUSTER, &key, ret_rc)};
+}
+
+bool read_account_announcements_next(struct read_account_announcements *it)
+{
+    it->row = READ_NEXT(&it->cursor, store__announcement_row);
+    return it->row != NULL;
+}

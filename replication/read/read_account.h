@@ -30,3 +30,14 @@ int read_account_own_policy(const struct statedb_view *view, struct span user,
 /* Of kind DAY or WELCOME. */
 int read_account_announcement(const struct statedb_view *view, Store__Announce__Kind kind,
                               Store__AnnouncementRow **ret_row);
+
+/* The last announcements of kind NOW are stored too, under READ_ACCOUNT_RECENT_BASE plus their
+ * log index. This table has all kinds. */
+enum { READ_ACCOUNT_RECENT_BASE = 256, READ_ACCOUNT_RECENT_MAX = 20 };
+struct read_account_announcements {
+    struct read_cursor cursor;
+    const Store__AnnouncementRow *row;
+};
+struct read_account_announcements
+read_account_announcements_open(const struct statedb_view *view, int *ret_rc);
+bool read_account_announcements_next(struct read_account_announcements *it);

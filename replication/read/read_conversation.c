@@ -316,6 +316,12 @@ static int chats_item(const struct statedb_view *view, struct span user, const c
     return 1;
 }
 
+static bool chats_flag(struct span payload, const char *attribute)
+{
+    const struct span value = stored_payload_attribute(payload, attribute);
+    return span_is(value, "true") || span_is(value, "1");
+}
+
 int read_conversation_state(const struct statedb_view *view, struct span user, uint64_t tag,
                             struct span with, unsigned wanted,
                             struct read_conversation_state *state)
@@ -338,16 +344,26 @@ int read_conversation_state(const struct statedb_view *view, struct span user, u
                             &position);
         const uint64_t number =
             read_conversation_position(view, strbuf_span(&position), with, tag, MAX(index, 1));
-        if (index && number > state->position)
+        if (index && number > state->position) {
             state->position = number;
+            state->is_shared =
+                span_is(stored_payload_attribute(strbuf_span(&position), "<shared xmlns='"),
+                        READ_CONVERSATION_OPTIONS);
+        }
         if (rc >= 0 && (wanted & READ_CONVERSATION_MUTED_HIDDEN))
             rc = chats_item(view, user, READ_CONVERSATION_OPTIONS, periods.list[i],
                             &options_index, &options);
     }
     if (options.size > 0) {
         const struct span payload = strbuf_span(&options);
-        const struct span muted = stored_payload_attribute(payload, " muted='");
-        state->is_muted = span_is(muted, "true") || span_is(muted, "1");
+        const struct span notify = stored_payload_attribute(payload, " notify='");
+        state->notify = span_is(notify, "all")        ? READ_CONVERSATION_NOTIFY_ALL
+                        : span_is(notify, "mentions") ? READ_CONVERSATION_NOTIFY_MENTIONS
+                                                      : READ_CONVERSATION_NOTIFY_DEFAULT;
+        state->is_muted = chats_flag(payload, " muted='");
+        state->is_favourite = chats_flag(payload, " favourite='");
+        state->is_marked = chats_flag(payload, " marked='");
+        state->marked = read_conversation_number(payload, " marked-at='", with, tag);
         state->is_hidden = stored_payload_attribute(payload, " hidden='").size > 0;
         state->hidden = read_conversation_number(payload, " hidden='", with, tag);
     }

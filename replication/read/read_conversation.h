@@ -78,7 +78,14 @@ uint64_t read_conversation_position(const struct statedb_view *view, struct span
 struct read_conversation_state {
     uint64_t position; /* read up to this number */
     uint64_t hidden;   /* with is_hidden: while it has no message after this number */
-    bool is_hidden, is_muted;
+    uint64_t marked; /* with is_marked: the message that the user has marked as unread, or 0 */
+    enum {
+        READ_CONVERSATION_NOTIFY_DEFAULT,
+        READ_CONVERSATION_NOTIFY_ALL,
+        READ_CONVERSATION_NOTIFY_MENTIONS,
+    } notify;
+    bool is_hidden, is_muted, is_marked, is_favourite;
+    bool is_shared; /* the contact may know the position */
 };
 enum { READ_CONVERSATION_POSITION = 1, READ_CONVERSATION_MUTED_HIDDEN = 2 };
 /* Sets the wanted parts of the state, also from items under a contact's former addresses. */

@@ -21,6 +21,7 @@ struct statedb_view;
 
 enum {
     READ_ROOM_LARGE_ABOVE = 200,    /* the default of rooms.default_large_above */
+    READ_ROOM_GROUP_CHAT_MAX = 20,  /* affiliations */
     READ_ROOM_HISTORY_LOOKS = 1000, /* messages without content that a history passes over */
 };
 
@@ -32,6 +33,13 @@ int read_room_tombstone(const struct statedb_view *view, struct span room,
 static inline bool read_room_is_held(const Store__RoomRow *row)
 {
     return row->archive && row->archive->kind == STORE__ARCHIVE_POLICY__KIND__HOLD;
+}
+
+/* A small private room, which notifies like a chat. */
+static inline bool read_room_is_group_chat(const Store__RoomRow *row)
+{
+    return row->config->is_members_only && row->config->is_open && row->n_teams == 0 &&
+           row->member_count <= READ_ROOM_GROUP_CHAT_MAX;
 }
 
 /* Whether the room archives messages. is_off: the cluster's archive is turned off. */

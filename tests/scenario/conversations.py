@@ -146,6 +146,31 @@ def all_devices_share_the_read_position():
 
 
 @case
+def a_position_is_private_unless_it_is_shared():
+    names = people("me", "ann")
+    me, ann = (online(name) for name in names)
+    first, second = (tell(me, ann, text).find(SID).get("id") for text in ("one", "two"))
+    inbox.read_up_to(ann, bare(names[0]), first)
+    expect(inbox.entry(ann, bare(names[0]))["first-unread"] == second, entries(ann))
+    expect("read" not in inbox.entry(me, bare(names[1])), "it reveals the position")
+    inbox.read_up_to(ann, bare(names[0]), second, f"<shared xmlns='{NS}'/>")
+    own = inbox.entry(me, bare(names[1]))
+    expect(own["read"] == own["id"], own)
+
+
+@case
+def the_last_announcements_are_kept():
+    def kept(wire):
+        return [one.text for one in wire.ask(f"<announcements xmlns='{NS}'/>")[0]]
+
+    me, texts = online(*people("me")), [f"notice {n}" for n in range(22)]
+    for text in texts:
+        server().ctl("announce", "send", text)
+    expect(kept(me) == texts[2:], kept(me))
+    expect(not kept(online(*people("newcomer"))), "a new account has earlier ones")
+
+
+@case
 def rooms_appear_by_themselves():
     names = people("me", "owner")
     me, owner = interested(names[0], ROOMS), online(names[1])

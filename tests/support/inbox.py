@@ -49,14 +49,14 @@ def unread(wire):
     return {one["jid"]: int(one["unread"]) for one in entries(wire)}
 
 
-def displayed(number, by):
+def displayed(number, by, extra=""):
     stanza_id = f"<stanza-id xmlns='urn:xmpp:sid:0' by='{by}' id='{number}'/>"
-    return f"<displayed xmlns='{POSITIONS}'>{stanza_id}</displayed>"
+    return f"<displayed xmlns='{POSITIONS}'>{stanza_id}{extra}</displayed>"
 
 
-def read_up_to(wire, jid, number):
+def read_up_to(wire, jid, number, extra=""):
     by = jid if "@conference." in jid else wire.jid.partition("/")[0]
-    publish(wire, POSITIONS, jid, "whitelist", displayed(number, by), **PRIVATE)
+    publish(wire, POSITIONS, jid, "whitelist", displayed(number, by, extra), **PRIVATE)
 
 
 def set_options(wire, jid, attributes):

@@ -254,6 +254,9 @@ static void list_describe_listed(struct conversation_scan_entry *e)
     e->last = listed->last;
     e->unread = listed->unread;
     e->mentions = listed->mentions;
+    e->first_unread = listed->first_unread;
+    e->is_group_chat = listed->is_group_chat;
+    e->nick = span_text(listed->nick);
     e->affiliation = listed->affiliation;
     e->is_of_team = listed->is_of_team;
     e->shows_addresses = listed->shows_addresses;
@@ -288,6 +291,7 @@ static bool list_describe_room(struct list_builder *l, struct conversation_scan_
             e->name = arena_copy(&list->arena, span_text(row->config->name));
         e->secret = arena_copy(&list->arena, span_of(row->secret.data, row->secret.len));
         e->shows_addresses = row->config->is_open;
+        e->is_group_chat = !e->is_remote && read_room_is_group_chat(row);
     }
     return is_listed;
 }
@@ -334,6 +338,18 @@ static int list_order(const void *a, const void *b)
     return list_compare((*one)->stamp_us, (*one)->address, *other);
 }
 
+/* Two local users have a message under the same number. */
+static void list_read_contact(struct list_builder *l, struct conversation_scan_entry *e)
+{
+    const struct statedb_view *view = l->list->view;
+    struct read_conversation_state state = {0};
+
+    list_check(l,
+               read_conversation_state(view, e->address, read_archive_id_tag(view, e->address),
+                                       l->list->user, READ_CONVERSATION_POSITION, &state));
+    e->read_by_contact = state.is_shared ? state.position : 0;
+}
+
 /* Adds the next entry to the totals, and perhaps to the page. */
 static void list_take(struct list_builder *l, struct conversation_scan_entry *e)
 {
@@ -341,6 +357,7 @@ static void list_take(struct list_builder *l, struct conversation_scan_entry *e)
     const bool is_ahead = !list->after.size || list_compare(list->after_us, list->after, e) < 0;
     const bool fits = is_ahead && list->count < list->max &&
                       (list->request || l->byte_count < MAM_PAGE_BYTES);
+    const bool is_flagged = e->state.is_favourite || e->state.is_marked;
     const bool may_be_unread = e->last && !e->is_read && !e->listed;
 
     if (fits || may_be_unread)
@@ -349,11 +366,13 @@ static void list_take(struct list_builder *l, struct conversation_scan_entry *e)
         conversation_scan_unread(&l->scan, e,
                                  fits || l->scan.row_count < CONVERSATION_LIST_TOTALS_MAX);
     list->total++;
+    list->flagged_count += is_flagged;
     list->unread_count += e->unread > 0;
     list->unread += e->unread;
     list->unmuted += e->state.is_muted ? 0 : e->unread;
     list->mentions += e->mentions;
-    if (!is_ahead || (list->is_unread_only && e->unread == 0))
+    if (!is_ahead || (list->is_unread_only && e->unread == 0) ||
+        (list->is_flagged_only && !is_flagged))
         return;
     list->is_complete = fits;
     if (!fits)
@@ -362,6 +381,8 @@ static void list_take(struct list_builder *l, struct conversation_scan_entry *e)
         e->message = packet_of_row(e->listed->message, e->listed->message->room->host_index);
     else if (e->last && !e->listed && l->byte_count < MAM_PAGE_BYTES)
         conversation_scan_last(&l->scan, e);
+    if (list->only.size && !e->is_room)
+        list_read_contact(l, e);
     l->byte_count += e->message ? e->message->body.size : 0;
     list->page[list->count++] = e;
 }
@@ -383,6 +404,7 @@ int conversation_list_read(struct conversation_list *list)
                       : directory_profile_roster_name(list->view,
                                                       directory_profile_visibility(list->view),
                                                       list->user, true, &list->arena);
+    list->name = l.scan.name;
     l.has_blocks =
         !list->request && list_check(&l, read_has_blocks(list->view, list->user)) == 1;
     list_find(&l);

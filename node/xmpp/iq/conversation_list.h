@@ -34,8 +34,9 @@ struct conversation_list {
     struct span user, domain; /* the cluster's default domain */
     struct span only;         /* one conversation, even if it is hidden; or SPAN_NONE */
     bool has_chats, has_rooms, is_unread_only;
-    uint32_t max;      /* entries of the page */
-    uint64_t after_us; /* with after: the page follows the entry of this time and address */
+    bool is_flagged_only; /* favourites, and those marked as unread */
+    uint32_t max;         /* entries of the page */
+    uint64_t after_us;    /* with after: the page follows the entry of this time and address */
     struct span after;
     struct conversation_list_host *hosts;
     size_t host_count;
@@ -46,8 +47,9 @@ struct conversation_list {
     struct conversation_scan_entry **page;
     size_t count;
     bool is_complete;
-    uint64_t total, unread_count;       /* conversations */
-    uint64_t unread, unmuted, mentions; /* messages */
+    struct span name;                            /* that mentions the user, or empty */
+    uint64_t total, unread_count, flagged_count; /* conversations */
+    uint64_t unread, unmuted, mentions;          /* messages */
 };
 
 /* Returns 0, ERR_STORAGE or ERR_CORRUPT. */

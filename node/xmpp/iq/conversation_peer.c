@@ -176,6 +176,9 @@ int conversation_peer_answer(struct conversation_list *list, Peering__ListedRoom
         room->last = e->last;
         room->unread = e->unread;
         room->mentions = e->mentions;
+        room->first_unread = e->first_unread;
+        room->is_group_chat = e->is_group_chat;
+        room->nick = arena_text(&list->arena, e->nick);
         room->affiliation = e->affiliation;
         room->is_of_team = e->is_of_team;
         room->shows_addresses = e->shows_addresses;

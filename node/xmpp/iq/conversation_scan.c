@@ -101,7 +101,25 @@ struct newest_count {
     struct conversation_scan *scan;
     struct conversation_scan_entry *entry;
     bool is_exact;
+    bool is_cut; /* a limit has ended the search */
 };
+
+static bool newest_mentions(const struct xml_node *n, struct conversation_scan_names names,
+                            struct arena *arena)
+{
+    return push_content_mentions(n, names.user, names.nick, arena) ||
+           (names.name.size && push_content_mentions(n, names.user, names.name, arena));
+}
+
+bool conversation_scan_is_mention(const Store__MessageRow *m,
+                                  struct conversation_scan_names names)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    const struct xml_node *n = newest_content(m, &arena);
+
+    return n && !span_equal(im_bare(span_text(m->from)), names.user) &&
+           !xml_node_child(n, "replace", XMPP_NS_CORRECT) && newest_mentions(n, names, &arena);
+}
 
 /* Of old and moved messages, only those that no client has received are known to be unread. */
 static bool newest_is_waiting(struct conversation_scan *s, uint64_t index)
@@ -109,10 +127,9 @@ static bool newest_is_waiting(struct conversation_scan *s, uint64_t index)
     return conversation_scan_check(s, read_inbox_has(s->view, s->user, index)) == 1;
 }
 
-static bool newest_count_row(const struct read_archive_row *row, void *arg)
+static bool newest_count_row(const struct read_archive_row *row, const struct newest_count *c)
 {
     CLEANUP(arena_done) struct arena arena = {0};
-    const struct newest_count *c = arg;
     struct conversation_scan *s = c->scan;
     struct conversation_scan_entry *e = c->entry;
     const Store__MessageRow *m = row->message;
@@ -132,10 +149,19 @@ static bool newest_count_row(const struct read_archive_row *row, void *arg)
     if (!n || xml_node_child(n, "replace", XMPP_NS_CORRECT))
         return true;
     e->unread++;
+    e->first_unread = newest_number(row);
     e->mentions +=
-        e->is_room && (push_content_mentions(n, s->user, e->nick, &arena) ||
-                       (s->name.size && push_content_mentions(n, s->user, s->name, &arena)));
+        e->is_room &&
+        newest_mentions(n, (struct conversation_scan_names){s->user, e->nick, s->name}, &arena);
     return c->is_exact;
+}
+
+static bool newest_count_visit(const struct read_archive_row *row, void *arg)
+{
+    struct newest_count *c = arg;
+
+    c->is_cut = newest_count_row(row, c);
+    return c->is_cut;
 }
 
 void conversation_scan_unread(struct conversation_scan *s, struct conversation_scan_entry *e,
@@ -144,10 +170,13 @@ void conversation_scan_unread(struct conversation_scan *s, struct conversation_s
     const struct read_archive_query query = {.max = CONVERSATION_SCAN_UNREAD_MAX,
                                              .is_live_only = true};
     const uint64_t position = e->state.position;
+    struct newest_count count = {s, e, is_exact, false};
 
     if (e->last > position &&
         (position || e->is_remote || e->last > s->horizon || newest_is_waiting(s, e->last)))
-        newest_walk(s, e, query, newest_count_row, &(struct newest_count){s, e, is_exact});
+        newest_walk(s, e, query, newest_count_visit, &count);
+    if (count.is_cut && position && e->unread)
+        e->first_unread = position;
 }
 
 /* ---- The last message -------------------------------------------------------------------- */

@@ -27,9 +27,11 @@ struct conversation_scan_entry {
     uint64_t last;       /* number in the archive ID of the last row; 0: there is none */
     struct read_conversation_state state;
     uint32_t unread, mentions;
-    struct packet *message; /* the last one, as corrected or retracted; or NULL */
+    uint64_t first_unread;    /* or the read position, if the count ended before it; or 0 */
+    uint64_t read_by_contact; /* the contact's position, if that is shared */
+    struct packet *message;   /* the last one, as corrected or retracted; or NULL */
 
-    bool is_room, is_of_team, shows_addresses;
+    bool is_room, is_of_team, is_group_chat, shows_addresses;
     Store__RoomAffiliation affiliation;
     struct span name, secret;
 
@@ -52,6 +54,14 @@ struct conversation_scan {
     int rc;
 };
 
+/* What mentions a user in a room. */
+struct conversation_scan_names {
+    struct span user, nick, name;
+};
+/* Whether a room's message is one that conversation_scan_unread() counts as a mention. */
+bool conversation_scan_is_mention(const Store__MessageRow *m,
+                                  struct conversation_scan_names names);
+
 /* Returns rc, and keeps it if it is the first error. */
 int conversation_scan_check(struct conversation_scan *s, int rc);
 
@@ -62,7 +72,7 @@ void conversation_scan_rows(struct conversation_scan *s,
 
 /* Sets `last`, and `stamp_us` if there is a row. Receipts and markers do not count. */
 void conversation_scan_end(struct conversation_scan *s, struct conversation_scan_entry *e);
-/* Sets `unread` and `mentions`. Without is_exact it stops at the first unread message. */
+/* Sets the counts and `first_unread`. Without is_exact it stops at the first unread message. */
 void conversation_scan_unread(struct conversation_scan *s, struct conversation_scan_entry *e,
                               bool is_exact);
 /* Sets `message`, and updates `last`. */

@@ -7,6 +7,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/strbuf.h"
 #include "node/im/core/im.h"
+#include "node/im/core/session_state.h"
 #include "node/im/remote/remote_domain.h"
 #include "node/im/room/rooms.h"
 #include "node/xmpp/core/server_info.h"
@@ -168,5 +169,16 @@ void iq_entity_carbons(struct xmpp_iq *iq, const struct xml_node *payload)
         return;
     }
     session_set_carbons(iq->xmpp->session, carbons_parse(payload) == CARBONS_ENABLE);
+    xmpp_iq_result(iq, NULL);
+}
+
+void iq_entity_closing(struct xmpp_iq *iq, const struct xml_node *payload)
+{
+    (void)payload;
+    if (iq->stanza->type != STANZA_SET) {
+        xmpp_iq_fail(iq, STANZA_ERROR_BAD_REQUEST);
+        return;
+    }
+    iq->xmpp->session->is_page_closed = true;
     xmpp_iq_result(iq, NULL);
 }

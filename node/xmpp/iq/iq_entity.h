@@ -18,3 +18,5 @@ bool iq_entity_is_shown(const struct xmpp_iq *iq);
 void iq_entity_disco(struct xmpp_iq *iq, const struct xml_node *payload);
 void iq_entity_small(struct xmpp_iq *iq, const struct xml_node *payload);
 void iq_entity_carbons(struct xmpp_iq *iq, const struct xml_node *payload);
+/* `<closing/>`: the session will end within seconds of its connection. */
+void iq_entity_closing(struct xmpp_iq *iq, const struct xml_node *payload);

@@ -12,6 +12,7 @@
 #include "node/im/core/im_worker.h"
 #include "node/im/core/session_state.h"
 #include "node/im/remote/remote_call.h"
+#include "node/im/spool/spool.h"
 #include "node/xmpp/core/muc_render.h"
 #include "node/xmpp/core/xmpp_iq.h"
 #include "node/xmpp/core/xmpp_session_state.h"
@@ -22,12 +23,16 @@
 #include "proto/xml/xml_writer.h"
 #include "proto/xmpp/core/xmpp_ns.h"
 #include "proto/xmpp/core/xmpp_time.h"
+#include "replication/read/read.h"
+#include "replication/read/read_account.h"
 #include "replication/read/read_archive_id.h"
 
 #define INBOX_EXTENSION READ_CONVERSATION_OPTIONS
 
 enum { INBOX_QUEUE_MAX = 1024 }; /* for each worker */
 enum { INBOX_PEER_WAIT_MS = 3000 };
+#define INBOX_ANNOUNCEMENT_US                                                                  \
+    (UINT64_C(7) * 86400 * 1000000) /* then an immediate one expires */
 
 struct inbox_request {
     struct pool_job job;
@@ -37,6 +42,7 @@ struct inbox_request {
     struct strbuf ticket;
     struct conversation_list list;
     bool has_messages;
+    bool is_degraded; /* the archives may lack spooled messages */
     uint64_t took_us;
     int rc;                      /* above 0: the hosts of rooms have to be asked */
     struct wheel_timer deadline; /* set while their answers are awaited */
@@ -76,16 +82,32 @@ static void inbox_add_extension(const struct inbox_request *r,
     xml_node_set(arena, n, "name", e->name.size ? e->name : SPAN_NONE);
     if (e->mentions)
         xml_node_set_number(arena, n, "mentions", e->mentions);
-    if (e->state.position)
+    const struct {
+        const char *name;
+        uint64_t number;
+    } ids[] = {{"displayed", e->state.position},
+               {"first-unread", e->first_unread},
+               {"read", e->read_by_contact},
+               {"marked-at", e->state.marked}};
+    for (size_t i = 0; i < COUNT_OF(ids); i++)
+        if (ids[i].number)
+            xml_node_set(
+                arena, n, ids[i].name,
+                read_archive_id_text(arena, e->is_room ? 0 : r->list.tag, ids[i].number));
+    xml_node_set(arena, n, "nick", e->nick.size ? e->nick : SPAN_NONE);
+    if (e->state.notify)
         xml_node_set(
-            arena, n, "displayed",
-            read_archive_id_text(arena, e->is_room ? 0 : r->list.tag, e->state.position));
+            arena, n, "notify",
+            span_text(e->state.notify == READ_CONVERSATION_NOTIFY_ALL ? "all" : "mentions"));
     if (e->affiliation)
         xml_node_set(arena, n, "affiliation",
                      span_text(muc_affiliation_name(muc_render_affiliation(e->affiliation))));
     inbox_set_flag(arena, n, "muted", e->state.is_muted);
     inbox_set_flag(arena, n, "hidden", e->state.is_hidden);
     inbox_set_flag(arena, n, "team", e->is_of_team);
+    inbox_set_flag(arena, n, "group", e->is_group_chat);
+    inbox_set_flag(arena, n, "favourite", e->state.is_favourite);
+    inbox_set_flag(arena, n, "marked", e->state.is_marked);
 }
 
 static struct xml_node *inbox_entry(const struct inbox_request *r,
@@ -121,14 +143,17 @@ static struct span inbox_cursor(const struct conversation_scan_entry *e, struct 
     return arena_copy(arena, strbuf_span(&text));
 }
 
-static struct xml_node *inbox_fin(const struct conversation_list *list, struct arena *arena)
+static struct xml_node *inbox_fin(const struct inbox_request *r, struct arena *arena)
 {
+    const struct conversation_list *list = &r->list;
     struct xml_node *fin = xml_node_new(arena, "fin", IQ_INBOX_NS);
     const struct rsm_page page = {
         .first = list->count ? inbox_cursor(list->page[0], arena) : SPAN_NONE,
         .last = list->count ? inbox_cursor(list->page[list->count - 1], arena) : SPAN_NONE,
         .has_count = true,
-        .count = list->is_unread_only ? list->unread_count : list->total};
+        .count = list->is_flagged_only  ? list->flagged_count
+                 : list->is_unread_only ? list->unread_count
+                                        : list->total};
     const uint64_t most = CONVERSATION_SCAN_UNREAD_MAX;
 
     xml_node_set_number(arena, fin, "total", list->total);
@@ -139,6 +164,11 @@ static struct xml_node *inbox_fin(const struct conversation_list *list, struct a
     xml_node_set(arena, totals, "complete", span_text(list->is_complete ? "true" : "false"));
     xml_node_set_number(arena, totals, "mentions", MIN(list->mentions, most));
     xml_node_set_number(arena, totals, "unmuted", MIN(list->unmuted, most));
+    if (list->flagged_count)
+        xml_node_set_number(arena, totals, "flagged", list->flagged_count);
+    xml_node_set(arena, totals, "name", list->name.size ? list->name : SPAN_NONE);
+    if (r->is_degraded)
+        xml_node_add_new(arena, fin, "degraded", INBOX_EXTENSION);
     for (size_t i = 0; i < list->host_count; i++)
         if (!list->hosts[i].answer)
             xml_node_set(arena, xml_node_add_new(arena, fin, "unreachable", INBOX_EXTENSION),
@@ -169,7 +199,7 @@ static void inbox_answer(struct inbox_request *r)
                        r->rc == ERR_FULL ? STANZA_ERROR_RESOURCE_CONSTRAINT
                                          : STANZA_ERROR_INTERNAL_SERVER_ERROR);
     else if (s)
-        xmpp_iq_accept(s, strbuf_span(&r->ticket), inbox_fin(&r->list, &r->list.arena));
+        xmpp_iq_accept(s, strbuf_span(&r->ticket), inbox_fin(r, &r->list.arena));
 }
 
 /* ---- The request ------------------------------------------------------------------------- */
@@ -284,9 +314,10 @@ static bool inbox_parse(const struct xml_node *payload, struct conversation_list
     struct address address;
     struct rsm rsm;
 
+    list->is_flagged_only = span_is(type, "flagged");
     *ret_condition = STANZA_ERROR_BAD_REQUEST;
     if (rsm_parse(payload, &list->arena, &rsm) < 0 ||
-        (only && !jid.size && !span_is(type, "room")))
+        (only && !jid.size && !span_is(type, "room") && !list->is_flagged_only))
         return false;
     *ret_condition = STANZA_ERROR_FEATURE_NOT_IMPLEMENTED;
     if (rsm.has_index || !span_is_none(rsm.before))
@@ -326,6 +357,8 @@ void iq_inbox_handle(struct xmpp_iq *iq, const struct xml_node *payload)
     memcpy(r->session_id, s->live.id, SESSION_ID_SIZE);
     r->address = arena_copy(&r->list.arena, session_info_address(s));
     r->has_messages = span_is_none(messages) || xml_node_is_true(messages);
+    const struct spool *spool = iq->worker->im->config.spool;
+    r->is_degraded = iq->worker->outage.is_on || (spool && spool_is_catching_up(spool));
     xmpp_iq_ticket(iq, &r->ticket);
     r->list.view = xmpp_iq_view(iq);
     r->list.user = im_bare(r->address);
@@ -349,4 +382,33 @@ void iq_inbox_handle(struct xmpp_iq *iq, const struct xml_node *payload)
         xmpp_iq_fail(iq, STANZA_ERROR_RESOURCE_CONSTRAINT);
     }
     inbox_free(&r->job.done);
+}
+
+void iq_inbox_announcements(struct xmpp_iq *iq, const struct xml_node *payload)
+{
+    struct xml_node *result = xml_node_new(iq->arena, "announcements", INBOX_EXTENSION);
+    READ_OWNED Store__UserRow *user = NULL;
+    char stamp[XMPP_TIME_SIZE];
+    int rc = 0;
+
+    (void)payload;
+    (void)read_user(xmpp_iq_view(iq), iq->requester, &user);
+    const uint64_t since_us =
+        MAX(wallclock_us() - INBOX_ANNOUNCEMENT_US, user ? user->created_us : 0);
+    READ_EACH (read_account_announcements, it, xmpp_iq_view(iq), &rc) {
+        const Store__Announce *announce = it.row->announce;
+        if (announce->kind == STORE__ANNOUNCE__KIND__NOW && it.row->stamp_us < since_us)
+            continue;
+        struct xml_node *n =
+            xml_node_add_leaf(iq->arena, result, "announcement",
+                              arena_copy(iq->arena, span_text(announce->text)));
+        xmpp_time_format(it.row->stamp_us, stamp);
+        xml_node_set_copy(iq->arena, n, "stamp", span_text(stamp));
+        xml_node_set_copy(iq->arena, n, "subject", span_text(announce->subject));
+    }
+    if (rc < 0 || iq->stanza->type != STANZA_GET)
+        xmpp_iq_fail(iq,
+                     rc < 0 ? STANZA_ERROR_INTERNAL_SERVER_ERROR : STANZA_ERROR_BAD_REQUEST);
+    else
+        xmpp_iq_result(iq, result);
 }

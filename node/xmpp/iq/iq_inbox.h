@@ -15,6 +15,8 @@ struct xmpp_iq;
 #define IQ_INBOX_NS "urn:xmpp:inbox:1"
 
 void iq_inbox_handle(struct xmpp_iq *iq, const struct xml_node *payload);
+/* `<announcements/>`: the current ones, which no archive has. */
+void iq_inbox_announcements(struct xmpp_iq *iq, const struct xml_node *payload);
 
 struct im_worker;
 struct pool_job;

@@ -6,6 +6,7 @@
 #include "base/util/arena.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
+#include "cluster/services/directory/directory_profile.h"
 #include "node/im/core/im.h"
 #include "node/im/room/rooms.h"
 #include "node/xmpp/core/xmpp_iq.h"
@@ -103,6 +104,11 @@ static struct read_archive_query archive_page_bounds(const struct archive_reques
     return page;
 }
 
+static bool archive_is_search(const struct mam_query *q)
+{
+    return q->has_from || q->words.size > 0 || q->is_mentions_only;
+}
+
 static int archive_read_request(struct archive_request *r, const struct xml_node *payload)
 {
     struct mam_query *q = &r->query;
@@ -115,8 +121,15 @@ static int archive_read_request(struct archive_request *r, const struct xml_node
         q->has_with = false;
     }
     /* Paging by index is not supported (XEP-0059, 2.4). */
-    if (q->page.has_index || (q->id_count && (q->has_from || q->words.size)))
+    if (q->page.has_index || (q->id_count && archive_is_search(q)))
         return archive_refuse(r, STANZA_ERROR_FEATURE_NOT_IMPLEMENTED);
+    if (q->nick.size) {
+        const struct statedb_view *view = xmpp_iq_view(r->iq);
+        r->page.names = (struct conversation_scan_names){
+            r->iq->requester, q->nick,
+            directory_profile_roster_name(view, directory_profile_visibility(view),
+                                          r->iq->requester, true, r->iq->arena)};
+    }
     r->page.query_id = q->query_id;
     r->page.is_flipped = q->is_flipped;
     r->max = q->page.has_max ? q->page.max : MAM_PAGE_DEFAULT;
@@ -238,7 +251,8 @@ static int archive_search(struct archive_request *r)
 {
     const struct mam_query *q = &r->query;
     struct read_archive_query bounds = archive_page_bounds(r);
-    struct mam_search_filter filter = {.words = q->words};
+    struct mam_search_filter filter = {
+        .words = q->words, .is_mentions_only = q->is_mentions_only, .scan_max = q->scan_max};
     const struct span sender = q->has_from ? address_bare(&q->from) : SPAN_NONE;
     const bool is_owner = q->has_from && span_equal(sender, archive_owner(r));
 
@@ -269,7 +283,7 @@ void iq_mam_query(struct xmpp_iq *iq, const struct xml_node *payload)
     r->page.requester = iq->xmpp ? session_info_address(iq->xmpp->session) : iq->stanza->from;
     archive_find_room(r);
     int rc = archive_read_request(r, payload);
-    const bool is_search = r->query.has_from || r->query.words.size > 0;
+    const bool is_search = archive_is_search(&r->query);
     if (rc == 0 && !is_search)
         rc = r->query.id_count ? archive_find_ids(r) : archive_find_page(r);
     if (rc == 0)

@@ -4,11 +4,13 @@
 #include "base/util/cleanup.h"
 #include "base/util/utf8.h"
 #include "cluster/services/directory/directory_profile.h"
+#include "cluster/services/peering/peer_user.h"
 #include "node/im/core/im.h"
 #include "node/xmpp/core/xmpp_iq.h"
 #include "node/xmpp/pep/user_vcard.h"
 #include "proto/xmpp/ext/vcard.h"
 #include "replication/read/read_cursor.h"
+#include "replication/read/read_peer.h"
 #include "replication/read/read_roster.h"
 
 /* An attribute has the text of the first field of that type, or of its part. */
@@ -56,10 +58,20 @@ static void people_describe_remote(struct xmpp_iq *iq, struct span user,
     READ_OWNED Store__RosterRow *row = NULL;
     const bool is_subscribed =
         read_roster_item(view, iq->requester, user, &row) == 1 && row->is_to;
+    const struct span name = directory_profile_roster_name(
+        view, directory_profile_visibility(view), user, is_subscribed, iq->arena);
+    const Peering__DirectoryEntry *entry =
+        name.size ? read_peer_entry(view, read_peer_home(view, user),
+                                    PEERING__DIRECTORY_ENTRY__KIND__USER, user, iq->arena)
+                  : NULL;
 
-    people_set(iq->arena, person, "name",
-               directory_profile_roster_name(view, directory_profile_visibility(view), user,
-                                             is_subscribed, iq->arena));
+    people_set(iq->arena, person, "name", name);
+    for (size_t i = 0; entry && peer_user_is_searchable(entry) && i < entry->n_attributes;
+         i++) {
+        const char *field = entry->attributes[i]->name;
+        if (strcmp(field, "title") == 0 || strcmp(field, "department") == 0)
+            people_set(iq->arena, person, field, span_text(entry->attributes[i]->value));
+    }
 }
 
 void iq_people_handle(struct xmpp_iq *iq, const struct xml_node *payload)

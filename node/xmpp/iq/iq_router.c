@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/xmpp/iq/iq_router.h"
 
+#include "node/im/presence/detached_status.h"
 #include "node/xmpp/core/xmpp_session_state.h"
 #include "node/xmpp/iq/iq_account.h"
 #include "node/xmpp/iq/iq_blocking.h"
@@ -19,6 +20,7 @@
 #include "node/xmpp/pep/iq_pubsub.h"
 #include "node/xmpp/pep/iq_storage.h"
 #include "proto/xmpp/core/xmpp_ns.h"
+#include "replication/read/read_conversation.h"
 #include "replication/read/read_privacy.h"
 
 /* The addressee of a request. */
@@ -53,6 +55,8 @@ static const struct iq_handler {
     {"query", XMPP_NS_MAM, IQ_OWN, iq_mam_query},
     {"metadata", XMPP_NS_MAM, IQ_OWN, iq_mam_metadata},
     {"inbox", IQ_INBOX_NS, IQ_OWN, iq_inbox_handle},
+    {"announcements", READ_CONVERSATION_OPTIONS, IQ_OWN, iq_inbox_announcements},
+    {"closing", DETACHED_STATUS_NS, IQ_OWN, iq_entity_closing},
     {"people", IQ_PEOPLE_NS, IQ_OWN, iq_people_handle},
     {"prefs", XMPP_NS_MAM, IQ_OWN, iq_mam_prefs_handle},
     {"pubsub", XMPP_NS_PUBSUB, IQ_OWN | IQ_OTHER, iq_pubsub_handle},

@@ -15,6 +15,8 @@ bool mam_page_take(const struct read_archive_row *row, void *page)
     if (p->row_count > 0 && size > MAM_PAGE_BYTES - p->byte_count)
         return false;
     p->byte_count += MIN(size, MAM_PAGE_BYTES);
+    p->is_mention[p->row_count] =
+        p->names.nick.size && conversation_scan_is_mention(row->message, p->names);
     p->rows[p->row_count++] = packet_of_row(row->message, row->index);
     return true;
 }
@@ -52,12 +54,14 @@ struct xml_node *mam_page_stanza(const struct mam_page *page, size_t position,
                                  struct arena *arena)
 {
     /* XEP-0313, 4.2: flip-page reverses the sending order, but not the first and last ID. */
-    const struct packet *p =
-        page->rows[page->is_flipped ? page->row_count - 1 - position : position];
+    const size_t at = page->is_flipped ? page->row_count - 1 - position : position;
+    struct xml_node *result = mam_page_result(page, page->rows[at], arena);
     struct xml_node *message = stanza_new(arena, STANZA_MESSAGE, STANZA_NORMAL, page->owner,
                                           page->requester, SPAN_NONE);
 
-    xml_node_add(message, mam_page_result(page, p, arena));
+    if (page->is_mention[page->is_backwards ? page->row_count - 1 - at : at])
+        xml_node_add_new(arena, result, "mention", MAM_QUERY_EXTENSION);
+    xml_node_add(message, result);
     return message;
 }
 

@@ -4,6 +4,7 @@
  * Threads: one at a time. */
 #pragma once
 
+#include "node/xmpp/iq/conversation_scan.h"
 #include "proto/xmpp/core/rsm.h"
 #include "replication/read/read_archive.h"
 
@@ -23,10 +24,12 @@ struct mam_page {
     struct span query_id;  /* SPAN_NONE: none */
     uint64_t tag;          /* read_archive_id_tag() */
     bool is_flipped;
-    bool is_backwards;    /* the messages are taken newest first */
-    bool shows_addresses; /* the room is not anonymous */
+    bool is_backwards;                    /* the messages are taken newest first */
+    bool shows_addresses;                 /* the room is not anonymous */
+    struct conversation_scan_names names; /* with a nick, mentions are marked */
 
     struct packet *rows[MAM_PAGE_MAX];
+    bool is_mention[MAM_PAGE_MAX]; /* in the order in which the rows were taken */
     size_t row_count, byte_count;
     bool is_complete;
 };

@@ -12,6 +12,7 @@
 #include "proto/archive/message_content.h"
 #include "proto/xml/xml_writer.h"
 #include "proto/xmpp/core/xmpp_ns.h"
+#include "proto/xmpp/core/xmpp_time.h"
 #include "proto/xmpp/im/mam_query.h"
 #include "replication/read/read_address.h"
 #include "replication/read/read_archive_id.h"
@@ -33,10 +34,12 @@ struct mam_search {
     struct read_archive_query bounds;
     struct word_match words;
     struct span sender, nick;
+    bool is_mentions_only;
+    uint64_t scan_max;
     struct read_address_periods addresses; /* of the sender */
 
     struct mam_page page;
-    uint64_t position, placed_us; /* of the last message that the page accounts for */
+    uint64_t position, placed_us, stamp_us; /* of the last message that the page accounts for */
     bool is_full;
     int rc;
 };
@@ -62,12 +65,14 @@ static bool mam_search_visit(const struct read_archive_row *row, void *arg)
 
     if ((s->sender.size == 0 || mam_search_is_sender(s, row)) &&
         (s->nick.size == 0 || (m->room && span_is(s->nick, m->room->nick))) &&
+        (!s->is_mentions_only || conversation_scan_is_mention(m, s->page.names)) &&
         (s->words.count == 0 ||
          message_content_matches(span_of(m->body.data, m->body.len), &s->words)))
         s->is_full = s->page.row_count == s->bounds.max || !mam_page_take(row, &s->page);
     if (!s->is_full) {
         s->position = row->index;
         s->placed_us = row->placed_us;
+        s->stamp_us = row->stamp_us;
     }
     return !s->is_full;
 }
@@ -77,11 +82,12 @@ static void mam_search_scan(struct pool_job *job)
     struct mam_search *s = CONTAINER_OF(job, struct mam_search, job);
     const uint64_t end_ms = monoclock_ms() + MAM_SEARCH_TIME_MS;
     struct read_archive_query step = s->bounds;
+    uint64_t left = s->scan_max ? s->scan_max : UINT64_MAX;
 
-    step.max = MAM_SEARCH_STEP;
     if (s->sender.size > 0)
         s->rc = read_address_known_as(s->view, s->sender, &s->arena, &s->addresses);
-    while (s->rc >= 0) {
+    for (; s->rc >= 0 && left > 0; left -= step.max) {
+        step.max = (uint32_t)MIN(left, MAM_SEARCH_STEP);
         s->rc = read_archive(s->view, s->page.owner, &step, mam_search_visit, s,
                              &s->page.is_complete);
         if (s->page.is_complete || s->is_full || monoclock_ms() >= end_ms)
@@ -128,7 +134,7 @@ static void mam_search_answer(struct mam_search *s)
                    s->page.requester, asked.id);
     struct rsm_page ids = mam_page_finish(&s->page, arena);
 
-    if (!s->page.is_complete && !s->is_full && s->position) { /* the time was up */
+    if (!s->page.is_complete && !s->is_full && s->position) { /* a limit ended it */
         const struct span position = read_archive_id_text(arena, s->page.tag, s->position);
         if (s->bounds.is_backwards || s->page.row_count == 0)
             ids.first = position;
@@ -137,9 +143,15 @@ static void mam_search_answer(struct mam_search *s)
     }
     for (size_t i = 0; s->rc >= 0 && i < s->page.row_count; i++)
         mam_search_send(s, mam_page_stanza(&s->page, i, arena));
+    struct xml_node *fin = mam_query_fin(arena, s->page.is_complete, &ids);
+    char stamp[XMPP_TIME_SIZE];
+    xmpp_time_format(s->stamp_us, stamp);
+    if (s->scan_max && s->position)
+        xml_node_set(arena, xml_node_add_new(arena, fin, "scan", MAM_QUERY_EXTENSION),
+                     "reached", span_text(stamp));
     xml_node_add(reply, s->rc < 0
                             ? stanza_error_node(arena, STANZA_ERROR_INTERNAL_SERVER_ERROR, NULL)
-                            : mam_query_fin(arena, s->page.is_complete, &ids));
+                            : fin);
     mam_search_send(s, reply);
 }
 
@@ -196,6 +208,11 @@ void mam_search_start(struct xmpp_iq *iq, const struct mam_page *page,
                                 .is_flipped = page->is_flipped,
                                 .is_backwards = page->is_backwards,
                                 .shows_addresses = page->shows_addresses};
+    s->page.names = (struct conversation_scan_names){mam_search_copy(s, page->names.user),
+                                                     mam_search_copy(s, page->names.nick),
+                                                     mam_search_copy(s, page->names.name)};
+    s->is_mentions_only = filter->is_mentions_only;
+    s->scan_max = filter->scan_max;
     if (filter->words.size > 0 && word_match_parse(filter->words, &s->arena, &s->words) < 0) {
         mam_search_free(&s->job.done);
         xmpp_iq_fail_with(iq,

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "proto/xmpp/im/mam_query.h"
 
+#include "base/util/decimal.h"
 #include "base/util/err.h"
 #include "proto/xmpp/core/dataform.h"
 #include "proto/xmpp/core/delay.h"
@@ -8,7 +9,9 @@
 #include "proto/xmpp/core/xmpp_time.h"
 
 #define MAM_FIELD_FULLTEXT "{" XMPP_NS_FULLTEXT "}fulltext"
-#define MAM_FIELD_FROM     "{urn:presenced:mam:0}from"
+#define MAM_FIELD_FROM     "{" MAM_QUERY_EXTENSION "}from"
+
+enum { MAM_NICK_MAX = 1023 }; /* bytes */
 
 struct mam_reader {
     struct arena *arena;
@@ -135,6 +138,18 @@ static int mam_read_form(struct mam_reader *m, const struct xml_node *form)
     return 0;
 }
 
+/* They are not fields of the form, so that a server without them ignores them. */
+static bool mam_read_extensions(const struct xml_node *query, struct mam_query *q)
+{
+    const struct xml_node *mentions = xml_node_child(query, "mentions", MAM_QUERY_EXTENSION);
+    const struct xml_node *scan = xml_node_child(query, "scan", MAM_QUERY_EXTENSION);
+
+    q->nick = mentions ? xml_node_attr(mentions, "nick") : SPAN_NONE;
+    q->is_mentions_only = mentions && xml_node_is_true(xml_node_attr(mentions, "only"));
+    return (!mentions || (q->nick.size > 0 && q->nick.size <= MAM_NICK_MAX)) &&
+           (!scan || decimal_u64(xml_node_attr(scan, "max"), &q->scan_max) == 0);
+}
+
 int mam_query_parse(const struct xml_node *query, struct arena *arena,
                     struct mam_query *ret_query, enum stanza_error_condition *ret_condition)
 {
@@ -145,7 +160,7 @@ int mam_query_parse(const struct xml_node *query, struct arena *arena,
     struct mam_reader m = {.arena = arena, .query = &q};
     const struct xml_node *form = dataform_find(query);
     int rc = form ? mam_read_form(&m, form) : 0;
-    if (rc == 0 && rsm_parse(query, arena, &q.page) < 0)
+    if (rc == 0 && (rsm_parse(query, arena, &q.page) < 0 || !mam_read_extensions(query, &q)))
         rc = mam_refuse(&m, STANZA_ERROR_BAD_REQUEST);
     if (rc == 0 && !span_is_none(xml_node_attr(query, "node"))) /* a PubSub node's archive */
         rc = mam_refuse(&m, STANZA_ERROR_ITEM_NOT_FOUND);

@@ -10,6 +10,8 @@
 #include "proto/xmpp/core/rsm.h"
 #include "proto/xmpp/core/stanza_error.h"
 
+#define MAM_QUERY_EXTENSION "urn:presenced:mam:0"
+
 enum { MAM_QUERY_IDS_MAX = 100 }; /* per query; the maximum page size */
 
 struct mam_query {
@@ -26,6 +28,10 @@ struct mam_query {
     size_t id_count;
     bool is_flipped; /* newest first within the page */
     struct rsm page;
+    /* <mentions/>: the results say whether they mention the requester under this nickname. */
+    struct span nick; /* empty when absent */
+    bool is_mentions_only;
+    uint64_t scan_max; /* <scan/>: messages that a search examines; 0: no limit */
 };
 
 /* Reads the `<query/>` of an IQ set. Returns 0, or ERR_PROTOCOL and the condition to answer. */

@@ -1,10 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "replication/apply/user/apply_account.h"
 
+#include "base/util/cleanup.h"
 #include "replication/apply/apply.h"
 #include "replication/apply/apply_event.h"
 #include "replication/apply/peer/apply_homes.h"
 #include "replication/apply/user/apply_team.h"
+#include "replication/raft/level.h"
+#include "replication/read/read_account.h"
 
 enum {
     NOTE_ROLE_MAX = 32, /* bytes */
@@ -93,6 +96,23 @@ void apply_account_user(struct apply *a, const Store__UserUpdate *c)
 
 /* ---- Announcements ---------------------------------------------------------------------- */
 
+static void account_keep_recent(struct apply *a, const Store__Announce *c)
+{
+    CLEANUP(strbuf_done) struct strbuf upper = {0};
+    Store__AnnouncementRow row = STORE__ANNOUNCEMENT_ROW__INIT;
+
+    keyspace_announcement(&upper, a->group, UINT64_MAX);
+    keyspace_announcement(&a->key, a->group, READ_ACCOUNT_RECENT_BASE);
+    const struct apply_list kept =
+        apply_list_range(a, KEYSPACE_CLUSTER, strbuf_span(&upper), READ_ACCOUNT_RECENT_MAX);
+    if (kept.count == READ_ACCOUNT_RECENT_MAX)
+        apply_delete_key(a, KEYSPACE_CLUSTER, kept.rows[0].key);
+    row.announce = UNCONST(c);
+    row.stamp_us = a->stamp_us;
+    keyspace_announcement(&a->key, a->group, READ_ACCOUNT_RECENT_BASE + a->index);
+    apply_put(a, KEYSPACE_CLUSTER, &row.base);
+}
+
 void apply_account_announce(struct apply *a, const Store__Announce *c)
 {
     const bool is_kept = c->kind != STORE__ANNOUNCE__KIND__NOW;
@@ -115,6 +135,8 @@ void apply_account_announce(struct apply *a, const Store__Announce *c)
             apply_put(a, KEYSPACE_CLUSTER, &row.base);
         else
             apply_delete(a, KEYSPACE_CLUSTER);
+    } else if (!c->is_quiet && apply_has_level(a, LEVEL_RECENT_ANNOUNCEMENTS)) {
+        account_keep_recent(a, c);
     }
     if (!c->text[0] || c->is_quiet || c->kind == STORE__ANNOUNCE__KIND__WELCOME)
         return;
