@@ -3,7 +3,7 @@
 """The web client's main-thread CPU time until it is usable, and its bytes, beside a release's.
 
 Both have 500 contacts, 50 rooms and 2,000 conversations. A tenth of the contacts are online, and
-in the rooms.
+in the rooms. It also times the first result of a search in ten rooms, with two lengths of history.
 """
 
 import argparse
@@ -32,6 +32,13 @@ OCCUPANTS, WINDOW = 10, 50
 QUIET_S, QUIET_CPU_S = (1.0, 0.02)  # the page has settled when a second costs less than that
 BYTES = """["navigation", "resource"].flatMap((type) => performance.getEntriesByType(type))
   .reduce((sum, entry) => sum + entry.transferSize, 0)"""
+SEARCHED_ROOMS, HISTORIES, SEARCHES = 10, (300, 3000), 15
+FIRST_RESULT_MS = """new Promise((done) => {
+  const began = performance.now();
+  const check = () => document.querySelector(".results li") && done(performance.now() - began);
+  new MutationObserver(check).observe(document.body, { childList: true, subtree: true });
+  document.querySelector("#find-messages").click();
+})"""
 
 
 def add_contacts(node: Server, count: int, others: int) -> list[Wire]:
@@ -91,6 +98,39 @@ def load(browser: Browser, node: Server, last: str, count: int) -> tuple[float, 
     return cpu, seconds, size
 
 
+def add_history(node: Server, user: str, length: int) -> None:
+    """One message has the word, and each room has 20 later ones."""
+    node.add_users(user)
+    wire = signed_in(node, user)
+    rooms = [occupant.create(wire, user, persistentroom=1) for _ in range(SEARCHED_ROOMS)]
+    for number in range(length):
+        for room in rooms:
+            occupant.say(wire, room, f"Message {number} of an ordinary length.")
+        if number == length - 21:
+            occupant.say(wire, rooms[0], "The needle.")
+        if number % 10 == 9:
+            occupant.hear(wire, rooms[-1], f"Message {number} of an ordinary length.")
+    wire.leave()
+
+
+def search_times(browser: Browser, node: Server) -> list[float]:
+    """The median milliseconds until the first result, for each length of history."""
+    with contextlib.ExitStack() as stack:
+        times: dict[Any, list[float]] = {}
+        for length in HISTORIES:
+            add_history(node, f"reader{length}", length)
+            page = stack.enter_context(browser.open_url(web_client.url(node.address)))
+            web_client.log_in(page, f"reader{length}", PASSWORD.format(f"reader{length}"))
+            times[page] = []
+        for page in list(times) * SEARCHES:
+            page.type("#finder", "needle")
+            page.see("#sidebar .empty", "")
+            times[page].append(page.evaluate(FIRST_RESULT_MS))
+            page.gone(".loading", "")
+            page.type("#finder", "")
+        return [statistics.median(some) for some in times.values()]
+
+
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--contacts", type=int, default=500)
@@ -121,21 +161,23 @@ def main() -> int:
         browser = stack.enter_context(contextlib.closing(Browser()))
         for side in list(sides) * options.rounds:
             figures[side].append(load(browser, nodes[side], *sides[side][1:]))
+        short, long = search_times(browser, nodes["current"])
     medians = {
         side: list(map(statistics.median, zip(*rows, strict=True)))
         for side, rows in figures.items()
     }
     for side, (cpu, seconds, size) in medians.items():
         print(f"# {side}: {cpu:.2f} s of CPU, list after {seconds:.2f} s, {size / 1000:.0f} kB")
+    print(f"# the first result of a search: {short:.0f} ms; {long:.0f} ms with the longer history")
     checks = [
-        (what, medians["current"][index] / medians[release][index], limit)
-        for what, index, limit in (("CPU", 0, RATIO_MAX), ("bytes", 2, RATIO_MAX))
-    ]
-    for number, (what, ratio, limit) in enumerate(checks, 1):
-        verdict = "not ok" if ratio > limit else "ok"
-        print(f"{verdict} {number} - {what}: {ratio:.2f} of {release}'s, at most {limit}")
-    print("1..2")
-    return int(any(ratio > limit for _, ratio, limit in checks))
+        (f"{what} beside {release}", medians["current"][index] / medians[release][index])
+        for what, index in (("CPU", 0), ("bytes", 2))
+    ] + [("a search with ten times the history", long / short)]
+    for number, (what, ratio) in enumerate(checks, 1):
+        verdict = "not ok" if ratio > RATIO_MAX else "ok"
+        print(f"{verdict} {number} - {what}: {ratio:.2f}, at most {RATIO_MAX}")
+    print(f"1..{len(checks)}")
+    return int(any(ratio > RATIO_MAX for _, ratio in checks))
 
 
 if __name__ == "__main__":

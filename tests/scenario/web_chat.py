@@ -20,11 +20,12 @@ import types
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
+import inbox
 import occupant
 import tokens
 import web_client as chat
 import web_walk
-from browser import Browser
+from browser import Browser, Page
 from cases import case, expect, wait_for
 from provisioning import Telephony, add_app_user, ctl_json, web_session
 from server import DOMAIN, PASSWORD, Cluster
@@ -298,6 +299,64 @@ def tokens_are_refreshed_and_revoked():
         for one in (page, tab):
             one.reload()
             one.see(chat.READY, "")
+
+
+@case
+def a_duplicated_tab_shares_rotated_tokens():
+    s = whole_site()
+    s.t1.ctl("setting", "set", "oauth.access_token_lifetime", "4s")
+    s.t1.ctl("oauthclient", "update", chat.CLIENT_ID, "--rotate-refresh-tokens")
+    with page_of("erin") as page:
+        copy = Page(browser(), page.duplicate())
+        copy.see(chat.READY, "")
+        for is_discarded in (False, True):
+            if is_discarded:
+                copy.visit(chat.url(s.n2.address) + "licenses.txt")
+            for _ in range(3):
+                old = page.evaluate("localStorage.tokens")
+                wait_for("a rotation", lambda old=old: page.evaluate("localStorage.tokens") != old)
+        s.t1.ctl("setting", "set", "oauth.access_token_lifetime", "1h")
+        for one in (copy, page):
+            one.visit(chat.url(s.n2.address))
+            one.see(chat.READY, "")
+        token = page.evaluate("JSON.parse(sessionStorage.account).oauth.refresh")
+        expect(token not in page.evaluate("JSON.stringify(localStorage)"), "it outlasts the tabs")
+        page.new_tab(chat.url(s.n2.address)).see("#address", "")
+
+
+@case
+def what_is_done_without_a_quorum_takes_effect_later():
+    s = whole_site()
+    bob = signed_in(s.n2, "bob")
+    with page_of("alice") as page:
+        room = chat.create_room(page, "shelter")
+        occupant.entered(bob, room, "bob")
+        for node in (s.n1, s.n3):
+            node.kill()
+        bob.message(ALICE, "before the reload")
+        page.see(chat.row(BOB), "before the reload")
+        chat.set_status(page, "Away")
+        page.reload()
+        page.see(".degraded", "")
+        page.see("#me", "Away")
+        chat.say(page, "this waits")
+        page.see(".delivery.waiting", "")
+        page.see(".beginning", "shelter")
+        chat.look_everywhere(page, "degraded", ".degraded")
+        bob.message(ALICE, "after the reload")
+        chat.open_listed(page, BOB)
+        page.see(chat.MESSAGE, "after the reload")
+        page.click(chat.row(room))
+        whole_site()
+        bob.wait_message("this waits", 90)
+        wait_for("the read position", lambda: inbox.entry(bob, ALICE).get("read"), 60)
+        page.gone(".degraded, .unread", "")
+        chat.open_listed(page, BOB)
+        chat.has_once(page, ["before the reload", "after the reload"])
+        wait_for("the stored status", lambda: "unsaved" not in stored(page), 60)
+        chat.set_status(page, "Available")
+        wait_for("the stored status", lambda: "unsaved" not in stored(page), 60)
+    bob.leave()
 
 
 @case

@@ -23,12 +23,6 @@ from web_client import MARKUP, PIXEL
 from wire import CLIENT, signed_in
 
 ALICE, BOB = (f"{name}@{DOMAIN}" for name in ("alice", "bob"))
-# A headless browser has no desktop to notify.
-RECORD_NOTIFICATIONS = """void (window.notified = [], window.Notification = class {
-  static permission = "granted";
-  static requestPermission() {}
-  constructor(title, { body }) { notified.push(body || title); }
-})"""
 RECORD_SENT = """{
   const { send } = WebSocket.prototype;
   window.sent = [];
@@ -172,7 +166,7 @@ def photos_notifications_requests_and_blocking():
     wire.ask(f"<vCard xmlns='vcard-temp'>{photo}</vCard>", "set")
     wire.send(f"<presence to='{gina}' type='subscribe'/>")
     with page_of() as page:
-        page.evaluate(RECORD_NOTIFICATIONS)
+        page.evaluate(chat.RECORD_NOTIFICATIONS)
         chat.log_in(page, gina, PASSWORD.format("gina"))
         page.see(".request img", "")
         page.press(".request", "Accept")
@@ -184,6 +178,10 @@ def photos_notifications_requests_and_blocking():
         room = occupant.create(wire, "Hugo", persistentroom=1)
         invitation = f"<x xmlns='{occupant.MUC}#user'><invite to='{gina}'/></x>"
         wire.send(f"<message to='{room}'>{invitation}</message>")
+        page.see(".request", "invites you")
+        wait_for("the stored invitation", lambda: "unsaved" not in str(chat.stored(page)), 60)
+        page.reload()
+        page.evaluate(chat.RECORD_NOTIFICATIONS)
         page.press(".request", "Join")
         page.see(chat.row(room), "")
         page.see(chat.CURRENT, "")
@@ -477,6 +475,8 @@ def a_peers_room_and_user_are_reached():
             chat.say(page, "joined")
             wendy.wait_message("joined", 60)
             chat.has_once(page, ["before", "joined"])
+            page.type("#finder", "wendy chef")
+            page.see("#found small", "Chef")
             chat.open_chat(page, f"wendy@{DOMAIN}")
             page.click(chat.button("Details"))
             page.see(".card", "Chef")
@@ -489,6 +489,10 @@ def a_peers_room_and_user_are_reached():
             chat.has_once(page, ["before", "joined", "one", "two"])
             page.see("article .author", "Wendy West")
             page.gone(f"{chat.row(room)} .unread", "")
+            occupant.say(wendy, room, "thanks, alice")
+            page.see(".is-mention", "thanks")
+            page.click("#tab-mentions")
+            page.see("#mention-list", "thanks")
         wendy.leave()
 
 
@@ -510,6 +514,7 @@ def long_lists_load_while_the_user_scrolls():
         rows = "#conversations .row"
         wait_for("all rows", lambda: page.evaluate(down) and len(page.texts(rows)) == 90, 60)
         chat.open_listed(page, f"{names[0]}@{DOMAIN}")
+        wait_for("the end", lambda: page.evaluate(chat.TO_END) or not page.texts(".unread"), 60)
         up = "document.querySelector('#messages').scrollTop = 0"
         wait_for("the first line", lambda: page.evaluate(up) or page.texts(".beginning"), 60)
         page.see(".to-newest", "")

@@ -7,6 +7,7 @@ CHAT_SCREENSHOTS=FOLDER keeps the pictures; room-light.png is the README's."""
 
 import contextlib
 import functools
+import json
 import pathlib
 import sys
 import types
@@ -17,7 +18,8 @@ import occupant
 import web_client as chat
 from browser import Browser
 from cases import case, expect, wait_for
-from server import DOMAIN, PASSWORD, Server
+from server import DOMAIN, PASSWORD, ROOT, Server
+from web_client import MORE, look
 from wire import CLIENT, signed_in
 
 PEOPLE = {
@@ -31,11 +33,7 @@ PEOPLE = {
 }
 ANNA, BEN, CARLA, MINJUN, DEV, ELENA, FARID = (f"{user}@{DOMAIN}" for user in PEOPLE)
 FALCON = f"falcon@{occupant.SERVICE}"
-MORE = f".heading {chat.button('More')}"
 FOCUS = "document.activeElement.id || document.activeElement.textContent"
-TOO_WIDE = """[...document.querySelectorAll("#page *")].filter((one) => !one.closest(".drafts") &&
-  one.getBoundingClientRect().right > innerWidth + 1 && getComputedStyle(one).display !== "inline")
-  .map((one) => one.outerHTML.slice(0, 100))"""
 PASTE_PICTURE = """(async () => {
   const canvas = new OffscreenCanvas(680, 300), context = canvas.getContext("2d");
   context.fillStyle = "#f3f6fc";
@@ -134,17 +132,6 @@ def page_of(user=None):
         if user:
             chat.log_in(page, user, PASSWORD.format(user))
         yield page
-
-
-def look(page, name, selector, text=""):
-    page.see(selector, text)
-    page.gone(".loading", "")
-    for scheme in ("dark", "light"):
-        page.scheme(scheme)
-        chat.picture(page, f"{name}-{scheme}")
-        findings = page.axe(True)
-        expect(not findings, name, scheme, findings)
-    expect(not page.evaluate(TOO_WIDE), name, "is too wide:", page.evaluate(TOO_WIDE))
 
 
 def look_and_close(page, name, selector, text=""):
@@ -353,6 +340,77 @@ def korean_at_the_width_of_a_phone():
         page.resize(1360, 800)
         chat.open_listed(page, FALCON)
         look(page, "korean", "#composer")
+
+
+def look_at_the_tools(page, language, room):
+    korean = json.loads((ROOT / "node/xmpp/web/chat/ko.json").read_text())
+
+    def text(english):
+        return korean[english] if language == "ko" else english
+
+    def choose(button, item):
+        page.click(button)
+        page.click(f"[role=menuitem]:text-is('{text(item)}')")
+
+    def examine(name, selector):
+        look(page, f"{language}-{name}", selector)
+        if page.texts("dialog"):
+            page.keys("Escape")
+            page.gone("dialog", "")
+
+    more = chat.button(text("More"))
+    choose("#me", "Status message")
+    page.enter("dialog [name=status]", "At the Lisbon office until Thursday, call my mobile")
+    page.click("#me")
+    examine("status-menu", "[role=menu]")
+    choose("#me", "Status message")
+    examine("saved-statuses", ".saved")
+    choose("#me", "Settings")
+    page.hover(f"dialog label:has-text('{text('Language')}')")
+    examine("away", "dialog select")
+    choose(chat.button(text("New")), "Add a directory group")
+    examine("groups", "#directory-groups .row")
+    page.type("#finder", "checklist")
+    page.click("#find-messages")
+    examine("search-all", "#found-messages .row")
+    page.type("#finder", "")
+    page.click("#tab-mentions")
+    examine("mentions", "#mention-list .row")
+    page.click("#mention-list .row")
+    examine("jumped", ".to-unread")
+    page.click(".is-target .text")
+    choose(f".is-target {more}", "Forward")
+    page.type("#picker", "e10")
+    examine("forward", "#offered .row:nth-child(6)")
+    choose(f".heading {more}", "Notifications")
+    examine("levels", "dialog .cards")
+    for item in ("Add to favourites", "Mark as read", "Mark as unread"):
+        choose(f".heading {more}", item)
+        wait_for("the favourite", lambda: page.texts(".favourite"), 60)
+    page.click("#tab-chats")
+    examine("marked", f"{chat.row(room)} .marked")
+    chat.open_listed(page, DOMAIN)
+    examine("announcement", ".subject")
+
+
+@case
+def screens_of_statuses_mentions_and_forwarding():
+    s = site()
+    s.node.ctl("team", "join", "Infrastructure", "e101", "e104")
+    s.node.ctl("contact-group", "add", "Infrastructure", "--open")
+    s.node.ctl("announce", "send", "From 22:00 to 23:00.", "--subject", "Mail is down")
+    room = occupant.create(s.ben, "Ben", roomname="Launch", membersonly=1, whois="anyone")
+    occupant.administrate(s.ben, room, *(f"affiliation='member' jid='{j}'" for j in (CARLA, ELENA)))
+    for number in range(90):
+        names = "Carla Müller and Elena Rossi, please check: " * (number % 30 == 29)
+        say(s.ben, room, f"{names}item {number} of the checklist is done.")
+    for language, user, size in (("en", "e102", (1360, 800)), ("ko", "e105", (375, 667))):
+        with page_of() as page:
+            page.resize(*size)
+            if language == "ko":
+                page.click("button[lang=ko]")
+            chat.log_in(page, user, PASSWORD.format(user))
+            look_at_the_tools(page, language, room)
 
 
 if __name__ == "__main__":

@@ -54,6 +54,15 @@ const commands = {
     await page.context().close();
     return page.errors;
   },
+  async close_tab(page) {
+    await page.close();
+    return page.errors;
+  },
+  // As the browser's "Duplicate", which copies sessionStorage.
+  async duplicate(page) {
+    const [copy] = await Promise.all([page.waitForEvent("popup"), page.evaluate("void open(location.href)")]);
+    return pages.push(Object.assign(copy, { errors: [] })) - 1;
+  },
   async go(page, path) {
     await page.evaluate((hash) => { location.hash = hash; }, `#/${path}`);
     await page.locator(`main[data-page="${path}"] section`).first().waitFor();

@@ -41,6 +41,27 @@ DEAFEN = """{
   };
 }; 0"""
 WAKE = "asleep = false, dispatchEvent(new Event('online'))"
+# A headless browser has no desktop to notify.
+RECORD_NOTIFICATIONS = """{
+  window.notified = [];
+  const record = (title, { body }) => void notified.push(body || title);
+  ServiceWorkerRegistration.prototype.showNotification = async (...all) => record(...all);
+  window.Notification = class {
+    static permission = "granted";
+    static requestPermission() {}
+    constructor(...all) { record(...all); }
+    close() {}
+  };
+}; 0"""
+ON_SCREEN = """[...document.querySelectorAll("article")].filter((one) => {
+  const [own, frame] = [one, one.closest("#messages")].map((box) => box.getBoundingClientRect());
+  return own.bottom > frame.top && Math.round(own.bottom) <= frame.bottom;
+}).map((one) => one.querySelector(".text, .notice").textContent)"""
+TO_END = "void document.querySelector('#messages')?.scrollTo(0, 1e6)"
+MORE = '.heading [aria-label="More"]'
+TOO_WIDE = """[...document.querySelectorAll("#page *")].filter((one) => !one.closest(".drafts") &&
+  one.getBoundingClientRect().right > innerWidth + 1 && getComputedStyle(one).display !== "inline")
+  .map((one) => one.outerHTML.slice(0, 100))"""
 STORES = """(async () => ({
   ...localStorage, ...sessionStorage,
   ...Object.fromEntries([...await indexedDB.databases()].map(({ name }) => [name, "IndexedDB"])),
@@ -59,6 +80,25 @@ def picture(page, name):
         page.screenshot(f"{folder}/{name}.png")
 
 
+def look(page, name, selector, text=""):
+    page.see(selector, text)
+    page.gone(".loading", "")
+    for scheme in ("dark", "light"):
+        page.scheme(scheme)
+        picture(page, f"{name}-{scheme}")
+        findings = page.axe(True)
+        expect(not findings, name, scheme, findings)
+    expect(not page.evaluate(TOO_WIDE), name, "is too wide:", page.evaluate(TOO_WIDE))
+
+
+def look_everywhere(page, name, selector):
+    """Wide, and at the width of a phone."""
+    look(page, name, selector)
+    page.resize(375, 667)
+    look(page, f"{name}-phone", selector)
+    page.resize(1360, 800)
+
+
 def log_in(page, address, password, stays=False):
     """The client's own form and that of the authorization endpoint have the same field."""
     if stays:
@@ -71,7 +111,7 @@ def log_in(page, address, password, stays=False):
 def choose(page, button, item):
     """An item of the menu behind a button."""
     page.click(button)
-    page.click(f"[role=menuitem]:text-is({json.dumps(item)})")
+    page.click(f"[role=menuitem]:text-is({json.dumps(item, ensure_ascii=False)})")
 
 
 def button(label):
@@ -198,3 +238,22 @@ def download(page, name):
 
 def set_status(page, name):
     choose(page, "#me", name)
+
+
+def set_level(page, level):
+    """Of the open room's notifications."""
+    choose(page, MORE, "Notifications")
+    page.click(f"dialog [value={level}]")
+    submit(page)
+
+
+def lock_screen(page, is_locked):
+    state = {"isUserActive": not is_locked, "isScreenUnlocked": not is_locked}
+    page.devtools("Emulation.setIdleOverride", state)
+
+
+def allow_idle_detection(page):
+    """It lasts as long as this tab."""
+    context = page.devtools("Target.getTargetInfo")["targetInfo"]["browserContextId"]
+    permission = {"permission": {"name": "idle-detection"}, "setting": "granted"}
+    page.devtools("Browser.setPermission", {**permission, "browserContextId": context})

@@ -3,7 +3,8 @@
 
 The user has two tabs and a phone, and talks with a contact, with another colleague, and with both
 in a room. Every tab that is awake must show each message of its open conversation once and in
-order, and the model's unread and mention counts. So must the server's list.
+order, and the model's unread and mention counts. So must the server's list. The tabs and the contact
+must see the model's status, and a locked computer must get exactly the model's notifications.
 """
 
 import dataclasses
@@ -15,6 +16,7 @@ import web_client as chat
 from cases import expect, wait_for
 from provisioning import ctl_json
 from server import DOMAIN, PASSWORD
+from status_watcher import NAMES, StatusWatcher, strongest
 from wire import CLIENT, show, signed_in
 
 USER, CONTACT, COLLEAGUE = "wanda", "ben", "cara"
@@ -32,6 +34,7 @@ PRIVATE_NODE = {
 }
 SCREEN = """({
   title: document.title,
+  status: document.querySelector("#me .state")?.textContent,
   isWhole: document.querySelector(".beginning") !== null,
   messages: [...document.querySelectorAll("article")].map((one) =>
     one.querySelector(".text, .notice").textContent + (one.querySelector(".edited") ? "*" : "") +
@@ -45,6 +48,7 @@ ROUND = (
     ["receive"] * 5
     + ["open", "sleep", "wake", "write", "change"] * 2
     + ["phone_write", "phone_read", "edit", "retract", "reload", "log_out", "kill"]
+    + ["set_status", "phone_status", "idle", "close_tab", "lose_quorum", "backlog"]
 )
 
 
@@ -69,6 +73,7 @@ class Tab:
     page: object
     open: str = ""
     is_asleep: bool = False
+    is_orphan: bool = False  # its node has failed while it slept, so its last status stays
     unsent: list[str] = dataclasses.field(default_factory=list)
 
 
@@ -83,6 +88,11 @@ class Walk:
         self.wires = {name: signed_in(home, name) for name in (USER, CONTACT, COLLEAGUE)}
         self.phone = self.wires[USER]
         self.phone.ask("<enable xmlns='urn:xmpp:carbons:2'/>", "set")
+        self.show, self.phone_show, self.is_locked, self.level = "", "away", False, "mentions"
+        self.phone.send("<presence><show>away</show></presence>")
+        self.watcher = StatusWatcher(home, CONTACT, ME)
+        if not self.is_firefox:
+            chat.allow_idle_detection(page)
         chat.log_in(page, USER, PASSWORD.format(USER), stays=True)
         self.tabs = [Tab(page), Tab(page.new_tab(chat.url(home.address)))]
         self.tabs[1].page.see(chat.READY, "")
@@ -115,6 +125,14 @@ class Walk:
     def awake(self):
         return [tab for tab in self.tabs if not tab.is_asleep]
 
+    def status(self):
+        own = self.show or ("away" if self.is_locked else "")
+        return strongest({self.phone_show, own} if self.awake() else {self.phone_show})
+
+    def alerts(self, jid, message):
+        is_wanted = jid != self.room or self.level == "all" or message.is_mention
+        return is_wanted and self.status() != NAMES["dnd"]
+
     def server_counts(self):
         counts = {}
 
@@ -135,6 +153,8 @@ class Walk:
             for one in self.awake():
                 one.page.front()
                 one.page.evaluate("new Promise((done) => setTimeout(done, 100))")
+        for one in self.awake():  # no tab scrolls past an unread message by itself
+            one.page.evaluate(chat.TO_END)
         screen, counts = tab.page.evaluate(SCREEN), self.counts()
         total = sum(unread for unread, _ in counts.values())
         messages = [one.shown() for one in self.model.get(tab.open, [])]
@@ -142,11 +162,14 @@ class Walk:
             messages = messages[-max(len(screen["messages"]), 5) :]
         title = f"({total}) Chat" if total else "Chat"
         wanted = {"messages": messages, "counts": counts, "title": title}
+        if not any(one.is_orphan for one in self.tabs):
+            screen["contact"] = self.watcher.status()
+            wanted["status"] = wanted["contact"] = self.status()
         return {key: (screen[key], value) for key, value in wanted.items() if screen[key] != value}
 
     def check(self):
         for tab in self.awake():
-            if tab.open:
+            if tab.open and not self.is_locked:
                 self.read(tab.open)
         for number, tab in enumerate(self.tabs):
             if tab.is_asleep:
@@ -285,8 +308,6 @@ class Walk:
             tab.open = jid or self.any_conversation()
             tab.page.front()
             chat.open_listed(tab.page, tab.open)
-            # It opens at the first unread message.
-            tab.page.evaluate("document.querySelector('#messages').scrollTop = 1e6")
 
     def write(self, tab=None):
         """A tab that is asleep marks the message, and sends it when it wakes."""
@@ -338,7 +359,7 @@ class Walk:
     def wake(self):
         if tab := next((one for one in self.tabs if one.is_asleep), None):
             tab.page.evaluate(chat.WAKE)
-            tab.is_asleep = False
+            tab.is_asleep = tab.is_orphan = False
             for text in tab.unsent:
                 self.written(tab.open, text)
             tab.unsent.clear()
@@ -352,9 +373,7 @@ class Walk:
 
     def log_out(self):
         """It ends both tabs, and the next login serves both."""
-        for _ in self.tabs:
-            self.wake()
-        self.check()
+        self.wake_all()
         first, second = self.random.sample(self.tabs, 2)
         chat.log_out(first.page)
         second.page.see("#address", "")
@@ -369,15 +388,128 @@ class Walk:
     def kill(self):
         """A node that serves a tab, while the user writes."""
         tab = self.busy_tab()
-        for node in self.cluster.nodes:
-            if node not in self.cluster.living():
-                node.start()
-                self.cluster.wait_well()
+        self.start_nodes()
+        for one in self.tabs:
+            one.is_orphan = one.is_asleep
         serving = {session["node"] for session in self.web_sessions()}
         others = [node for node in self.cluster.nodes if node is not self.home]
         max(others, key=lambda node: node.name in serving).kill()
         self.write(tab)
         self.cluster.leader()
+
+    def wake_all(self):
+        for _ in self.tabs:
+            self.wake()
+        self.check()
+
+    def start_nodes(self):
+        stopped = [node for node in self.cluster.nodes if node not in self.cluster.living()]
+        for node in stopped:
+            node.start()
+        if stopped:
+            self.cluster.wait_well()
+
+    def set_status(self):
+        tab = self.busy_tab()
+        self.show = self.random.choice(("", "", "away", "dnd"))
+        chat.set_status(tab.page, NAMES[self.show])
+
+    def phone_status(self):
+        self.phone_show = self.random.choice(("away", "away", "", "dnd"))
+        payload = self.phone_show and f"<show>{self.phone_show}</show>"
+        self.phone.send(f"<presence>{payload}</presence>")
+
+    def lock(self, is_locked):
+        self.is_locked = is_locked
+        for tab in self.tabs:
+            chat.lock_screen(tab.page, is_locked)
+
+        def idle_count():
+            return sum(one.find("{*}idle") is not None for one in self.watcher.resources())
+
+        wait_for("the idle tabs", lambda: idle_count() == len(self.tabs) * is_locked, LIMIT_S)
+
+    def idle(self):
+        """Nothing is read behind a locked screen, and one of the tabs notifies."""
+        if self.is_firefox:  # which does not tell
+            return
+        self.wake_all()
+        self.level = self.random.choice(("all", "mentions"))
+        self.open(self.tabs[0], self.room)
+        chat.set_level(self.tabs[0].page, self.level)
+        self.check()
+        for tab in self.tabs:
+            tab.page.evaluate(chat.RECORD_NOTIFICATIONS)
+        self.lock(True)
+        wanted = {}
+        for jid in [self.room] * 3 + [self.any_conversation(), f"{CONTACT}@{DOMAIN}"]:
+            self.post(jid, self.other(jid))
+            wanted[self.model[jid][-1].text] = int(self.alerts(jid, self.model[jid][-1]))
+        self.check()
+
+        def notified():
+            pause = "new Promise((done) => setTimeout(() => done(notified), 400))"  # the page's own
+            texts = [text for tab in self.tabs for text in tab.page.evaluate(pause)]
+            return {text: texts.count(text) for text in wanted}
+
+        wait_for(f"the notifications {wanted}", lambda: notified() == wanted, LIMIT_S)
+        self.lock(False)
+
+    def close_tab(self):
+        """Its status does not outlast it, and neither does its session."""
+        self.wake_all()
+        page = self.tabs.pop().page
+        resource = page.evaluate("document.querySelector('#app').dataset.resource")
+        errors = page.close_tab()
+        expect(not errors, "the tab logged", errors)
+        self.set_status()
+        self.receive()
+        self.check()
+        self.tabs.append(Tab(self.tabs[0].page.new_tab(chat.url(self.home.address))))
+        self.tabs[1].page.see(chat.READY, "")
+        wait_for("the end of the session", lambda: resource not in str(self.web_sessions()), 25)
+
+    def lose_quorum(self):
+        """Colleagues write meanwhile, and a tab is reloaded."""
+        self.wake_all()
+        for node in self.cluster.living():
+            if node is not self.home:
+                node.kill()
+        spooled = {}
+        for name in self.random.choices((CONTACT, COLLEAGUE), k=3):
+            text = f"spooled {next(self.numbers)}"
+            message = Message(name, text, self.wires[name].message(ME, text), "")
+            self.phone.wait_message(text, LIMIT_S)
+            self.model[f"{name}@{DOMAIN}"].append(message)
+            spooled[message.id] = message
+        page = self.random.choice(self.tabs).page
+        page.reload()
+        page.see(".degraded", "may be incomplete")
+        self.start_nodes()
+        for tab in self.tabs:
+            tab.page.gone(".degraded", "")
+        for name in (CONTACT, COLLEAGUE):
+            for stanza_id, stanza in self.phone.archive(f"{name}@{DOMAIN}"):
+                if stanza.get("id") in spooled:
+                    spooled[stanza.get("id")].stanza_id = stanza_id
+
+    def backlog(self):
+        """The user looks at the first screen of it, and only that is read."""
+        tab = self.busy_tab()
+        jid, other = self.random.sample(list(self.model), 2)
+        for one in self.awake():
+            self.open(one, other)
+        for _ in range(self.random.randint(60, 130)):
+            self.post(jid, self.other(jid))
+        self.check()
+        unread = [one for one in self.model[jid] if not one.is_read and one.text != DELETED]
+        self.open(tab, jid)
+        tab.page.see(".divider.new + article", unread[0].text)
+        shown = tab.page.evaluate(chat.ON_SCREEN)
+        expect(unread[0].text in shown and unread[-1].text not in shown, "it opens at", shown)
+        for message in unread:
+            message.is_read = message.text in shown
+        self.open(tab, other)
 
     def run(self, rounds):
         self.check()
@@ -391,6 +523,7 @@ class Walk:
         tab = self.tabs[0]
         for jid in self.model:  # from its first message on
             self.open(tab, jid)
+            self.check()
             top = "document.querySelector('#messages').scrollTop = 0"
             wait_for(
                 "the beginning",
@@ -402,5 +535,5 @@ class Walk:
         for name in (CONTACT, COLLEAGUE):
             numbers = [message.get("id") for _, message in self.wires[name].archive(ME)]
             expect(len(numbers) == len(set(numbers)), name, "got a message twice:", numbers)
-        for wire in self.wires.values():
+        for wire in (*self.wires.values(), self.watcher.wire):
             wire.leave()

@@ -2,6 +2,9 @@
 // The signed-in user and the tokens. They are in sessionStorage, and so last as long as the tab, unless
 // the user chose to stay signed in: then all tabs share them in localStorage. A password is only ever in memory.
 
+const SHARED_MAX = 20; // logins whose tokens are kept for duplicated tabs
+const STORAGE_MS = 100; // for a change of localStorage to reach the other tabs
+
 export interface Cluster {
   /** The base URLs of its nodes' web services. */
   bases: string[];
@@ -24,6 +27,8 @@ export interface Account {
   oauth?: { access: string; refresh?: string; refreshAtMs: number };
   /** XEP-0484; only after a login by password. */
   fastToken?: string;
+  /** Encrypts the tokens that this tab shares with its duplicates. */
+  key?: number[];
 }
 
 /** The user must sign in again, or cannot. The message is for the user. */
@@ -55,6 +60,7 @@ export function saveAccount(account: Account): void {
       (account.marker = localStorage.getItem("marker") ?? crypto.randomUUID()),
     );
   if (account.marker !== localStorage.getItem("marker")) return;
+  account.key ??= randomBytes(32);
   save("account", account, account.isKept ? localStorage : sessionStorage);
 }
 
@@ -77,17 +83,78 @@ export function forgetAccount(account: Account | undefined): void {
     localStorage.removeItem("account");
 }
 
+const randomBytes = (count: number) => [...crypto.getRandomValues(new Uint8Array(count))];
+
+interface SharedTokens {
+  id: string;
+  iv: number[];
+  data: number[];
+}
+
+async function crypt(
+  use: "encrypt" | "decrypt",
+  key: number[],
+  iv: number[],
+  data: ArrayLike<number>,
+) {
+  const imported = await crypto.subtle.importKey("raw", new Uint8Array(key), "AES-GCM", false, [
+    use,
+  ]);
+  return new Uint8Array(
+    await crypto.subtle[use](
+      { name: "AES-GCM", iv: new Uint8Array(iv) },
+      imported,
+      new Uint8Array(data),
+    ),
+  );
+}
+
+const sharedTokens = () => load<SharedTokens[]>("tokens", localStorage) ?? [];
+
+/**
+ * A duplicated tab has a copy of the tokens, and a rotated one works only once. So the newest are in
+ * localStorage, encrypted with a key that ends with the last of these tabs.
+ */
+async function shareTokens(
+  { id, key, marker, isKept }: Account,
+  tokens: string,
+): Promise<void> {
+  if (isKept || !key) return;
+  const iv = randomBytes(12);
+  const data = [...(await crypt("encrypt", key, iv, new TextEncoder().encode(tokens)))];
+  const others = sharedTokens().filter((one) => one.id !== id);
+  if (marker === localStorage.getItem("marker"))
+    save("tokens", [...others, { id, iv, data }].slice(-SHARED_MAX), localStorage);
+}
+
+async function newestTokens({ id, key, isKept }: Account): Promise<Partial<Account>> {
+  const stored = load<Account>("account", localStorage);
+  if (isKept) return stored?.id === id ? stored : {};
+  const shared = sharedTokens().find((one) => one.id === id);
+  const plain =
+    shared &&
+    key &&
+    (await crypt("decrypt", key, shared.iv, shared.data).catch(() => undefined));
+  return plain ? (JSON.parse(new TextDecoder().decode(plain)) as Partial<Account>) : {};
+}
+
 /** Runs an action that may replace a token, in one tab at a time and with the newest tokens. */
 export async function withTokens<T>(
   account: Account,
   lock: string,
   action: () => Promise<T>,
 ): Promise<T> {
-  if (!account.isKept) return action();
-  return await navigator.locks.request(lock, () => {
-    const stored = load<Account>("account", localStorage);
-    if (stored?.id === account.id) Object.assign(account, stored);
-    return action();
+  const tokens = () => JSON.stringify({ oauth: account.oauth, fastToken: account.fastToken });
+  if (!account.marker) return action(); // no other tab has this login yet
+  return await navigator.locks.request(lock, async () => {
+    Object.assign(account, await newestTokens(account));
+    const before = tokens();
+    const result = await action();
+    if (tokens() !== before) {
+      await shareTokens(account, tokens());
+      await new Promise((resolve) => setTimeout(resolve, STORAGE_MS));
+    }
+    return result;
   });
 }
 

@@ -157,6 +157,10 @@ export function keepFresh(account: Account): void {
     );
 }
 
-export async function revoke({ oauth, home }: Account): Promise<void> {
-  if (oauth && home) await post(home, "revoke", { token: oauth.refresh ?? oauth.access });
+export async function revoke(account: Account): Promise<void> {
+  const { home } = account;
+  if (!account.oauth || !home) return;
+  await withTokens(account, "refresh", () =>
+    post(home, "revoke", { token: account.oauth!.refresh ?? account.oauth!.access }),
+  );
 }

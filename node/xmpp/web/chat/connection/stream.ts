@@ -6,7 +6,7 @@ import { type Account, Refused, save, take } from "./account";
 import { authenticate, withFastToken } from "./sasl";
 import { firstOf, xmppServers } from "./site";
 import { Socket } from "./socket";
-import { child, parseXml, stx } from "./xml";
+import { child, NS, parseXml, stx } from "./xml";
 
 const SM = 'xmlns="urn:xmpp:sm:3"';
 const IDLE_MS = 15_000; // then the node is asked for an acknowledgement
@@ -30,6 +30,8 @@ export interface Listener {
   started(): void;
   resumed(): void;
   refused(): void;
+  /** The last chance to send. */
+  closing(): void;
 }
 
 export class Stream {
@@ -110,6 +112,14 @@ export class Stream {
   async run(listener: Listener): Promise<void> {
     addEventListener("pagehide", () => {
       if (!this.isEnded) save("resource", this.resource);
+      if (!this.isEnded && this.isConnected) {
+        // No later page can resume the session. The server keeps it for a few seconds, for a reload.
+        this.socket.send(`<a ${SM} h="${this.session!.received}"/>`);
+        this.send(
+          `<iq xmlns="jabber:client" type="set" id="closing"><closing xmlns="${NS.session}"/></iq>`,
+        );
+        listener.closing();
+      }
       this.isEnded = true;
       this.socket.close();
     });

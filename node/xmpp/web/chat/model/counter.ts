@@ -9,6 +9,7 @@ export interface Snapshot {
   id?: string;
   /** The read position. */
   displayed?: string;
+  firstUnreadId?: string;
   unread: number;
   mentions: number;
   time: number;
@@ -22,14 +23,28 @@ export interface Summary {
   last?: Item;
   /** What to publish as the read position once the user has seen everything. */
   newestId?: string;
+  /** Archived messages up to this index are read. */
+  readIndex: number;
+  /** Where the conversation opens: the first unread message, or one shortly before it. */
+  firstUnreadId?: string;
   isInDoubt: boolean;
 }
 
 const SINCE_MAX = 200;
+const UNARCHIVED_MAX = 999;
 const WRITTEN: Item["kind"][] = ["text", "correction", "retraction", "reactions"];
 
 function index(id: string | undefined): number {
   return indexOf(id) ?? 0;
+}
+
+/** The page counts only ordinary texts by itself. */
+function isUnusual(item: Item): boolean {
+  return isContent(item) && (item.kind !== "text" || !(item.body || item.file));
+}
+
+function isSame(a: Item, b: Item): boolean {
+  return a.id === b.id && a.author === b.author && (a.id !== "" || a.body === b.body);
 }
 
 export class Counter {
@@ -37,21 +52,22 @@ export class Counter {
   /** Archived items after the snapshot, in order. */
   private since: Item[] = [];
   /** The newest read position that the page knows. */
-  private position = 0;
+  private position?: string;
   /** Messages that the server does not count, because it has not archived them. */
-  private unarchived = { count: 0, last: undefined as Item | undefined };
+  private unarchived: { unread: Item[]; last?: Item } = { unread: [] };
   private cached?: Summary;
 
-  /** mentionsUser: undefined if only the server can tell. */
-  constructor(
-    private readonly isRoom: boolean,
-    private readonly mentionsUser: (item: Item) => boolean | undefined,
-  ) {}
+  constructor(private readonly isRoom: boolean) {}
+
+  /** Whether the user has ever read in it. */
+  get hasPosition(): boolean {
+    return index(this.position ?? this.snapshot?.displayed) > 0;
+  }
 
   setSnapshot(snapshot: Snapshot): void {
     // Without a quorum a message is delivered first, and archived later.
-    if (this.unarchived.last && this.unarchived.last.id === snapshot.last?.id)
-      this.unarchived = { count: 0, last: undefined };
+    if (this.unarchived.last?.id && this.unarchived.last.id === snapshot.last?.id)
+      this.unarchived = { unread: [] };
     this.snapshot = snapshot;
     this.since = this.since.filter(({ stanzaId }) => index(stanzaId) > index(snapshot.id));
     this.cached = undefined;
@@ -59,11 +75,12 @@ export class Counter {
 
   /** For a room that the server does not list: what the page has counted becomes the snapshot. */
   settle(): void {
-    const { unread, mentions, time, last, newestId } = this.summary;
+    const { unread, mentions, time, last, newestId, firstUnreadId } = this.summary;
     this.setSnapshot({
       id: newestId,
-      displayed: String(this.position),
-      unread: unread - this.unarchived.count,
+      displayed: this.position,
+      firstUnreadId,
+      unread: unread - this.unarchived.unread.length,
       mentions,
       time,
       last: last?.stanzaId ? last : undefined,
@@ -76,12 +93,13 @@ export class Counter {
     if (own === undefined) {
       if (isContent(item))
         this.unarchived = {
-          count: item.author === ME ? 0 : this.unarchived.count + 1,
+          unread:
+            item.author === ME ? [] : [...this.unarchived.unread, item].slice(-UNARCHIVED_MAX),
           last: item,
         };
       return;
     }
-    if (this.unarchived.last?.id === item.id) this.unarchived = { count: 0, last: undefined };
+    this.forgetUnarchived((one) => isSame(one, item));
     if (
       own <= index(this.snapshot?.id) ||
       this.since.some(({ stanzaId }) => stanzaId === item.stanzaId)
@@ -96,24 +114,54 @@ export class Counter {
 
   /** Positions only advance. Returns whether this one did. */
   read(id: string | undefined): boolean {
-    const isNewer = index(id) > Math.max(this.position, index(this.snapshot?.displayed));
-    if (isNewer) [this.position, this.cached] = [index(id), undefined];
+    const isNewer = index(id) > Math.max(index(this.position), index(this.snapshot?.displayed));
+    if (isNewer) [this.position, this.cached] = [id, undefined];
     return isNewer;
   }
 
-  /** The user has given up a message that could not be sent. */
-  discard(id: string): void {
-    if (this.unarchived.last?.id === id)
-      [this.unarchived.last, this.cached] = [undefined, undefined];
+  forgetUnarchived(test: (item: Item) => boolean): void {
+    const { unread, last } = this.unarchived;
+    this.unarchived = {
+      unread: unread.filter((one) => !test(one)),
+      last: last && test(last) ? undefined : last,
+    };
+    this.cached = undefined;
   }
 
-  readUnarchived(): void {
-    if (this.unarchived.count > 0) [this.unarchived.count, this.cached] = [0, undefined];
+  /** Those among `seen`, or all. Returns the ones that were unread. */
+  readUnarchived(seen?: Item[]): Item[] {
+    const { unread } = this.unarchived;
+    const read = unread.filter((item) => seen?.some((one) => isSame(one, item)) ?? true);
+    if (read.length > 0)
+      [this.unarchived.unread, this.cached] = [
+        unread.filter((one) => !read.includes(one)),
+        undefined,
+      ];
+    return read;
   }
 
   /** After a lost session: the server may not have got the page's last position. */
   forgetPosition(): void {
-    [this.position, this.cached] = [0, undefined];
+    [this.position, this.cached] = [undefined, undefined];
+  }
+
+  /** The place of the first unread one among these messages, or -1. */
+  findUnread(messages: Item[]): number {
+    const { unread, readIndex, firstUnreadId } = this.summary;
+    if (unread === 0) return -1;
+    const archivedCount = unread - this.unarchived.unread.length;
+    // The IDs of migrated messages have no order, and an earlier release names no first message.
+    const first = firstUnreadId
+      ? messages.find(({ stanzaId }) => stanzaId === firstUnreadId)
+      : messages.filter(isContent).at(-unread);
+    const start = first ? messages.indexOf(first) : 0;
+    return messages.findIndex(
+      (one, at) =>
+        one.author !== ME &&
+        isContent(one) &&
+        ((archivedCount > 0 && at >= start && index(one.stanzaId) > readIndex) ||
+          this.unarchived.unread.some((item) => isSame(one, item))),
+    );
   }
 
   get summary(): Summary {
@@ -138,7 +186,7 @@ export class Counter {
     const { snapshot: base = { unread: 0, mentions: 0, time: 0 }, since } = this;
     // What the user sends marks all before it as read.
     const position = Math.max(
-      this.position,
+      index(this.position),
       index(base.displayed),
       index(
         since.findLast(({ author, kind }) => author === ME && WRITTEN.includes(kind))?.stanzaId,
@@ -149,26 +197,29 @@ export class Counter {
     const unread = messages.filter(
       (one) => one.author !== ME && isContent(one) && index(one.stanzaId) > position,
     );
-    const mentions = unread.map(({ original }) => this.mentionsUser(original));
+    const mentions = unread.map(({ isMention }) => this.isRoom && isMention);
     const retractsOlder = since.some(
       ({ kind, id }) =>
         kind === "retraction" &&
         !messages.some((one) => one.kind === "tombstone" && one.target === id),
     );
     const isPartlyRead = !isBaseRead && base.unread > 0 && position > index(base.displayed);
+    const firstId = isBaseRead || base.unread === 0 ? unread[0]?.stanzaId : base.firstUnreadId;
     return {
-      unread: (isBaseRead ? 0 : base.unread) + unread.length + this.unarchived.count,
+      unread: (isBaseRead ? 0 : base.unread) + unread.length + this.unarchived.unread.length,
       mentions: (isBaseRead ? 0 : base.mentions) + mentions.filter(Boolean).length,
       time: Math.max(base.time, since.at(-1)?.time ?? 0, this.unarchived.last?.time ?? 0),
       last: this.lastMessage(base.last),
       newestId: since.at(-1)?.stanzaId ?? base.id,
+      readIndex: Math.max(position, index(firstId) - 1),
+      firstUnreadId: firstId && index(this.position) > index(firstId) ? this.position : firstId,
       isInDoubt:
         !this.snapshot ||
         retractsOlder ||
         isPartlyRead ||
         mentions.includes(undefined) ||
         since.length > SINCE_MAX ||
-        since.some(({ author, kind }) => author === ME && kind === "encrypted"), // only the server knows whether it had a payload
+        since.some(isUnusual),
     };
   }
 }

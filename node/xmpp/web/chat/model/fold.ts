@@ -84,6 +84,8 @@ class Folder {
       reply: undefined,
       repliesTo: undefined,
       mentions: undefined,
+      isMention: false,
+      subject: undefined,
       reactions: undefined,
       isEdited: false,
     };

@@ -42,6 +42,8 @@ export interface Item {
   jid?: string;
   nick?: string;
   body: string;
+  /** RFC 6121, 5.2.4 */
+  subject?: string;
   /** Of a tombstone: the retraction's ID. Of an invitation: the room. */
   target?: string;
   isModerated?: boolean;
@@ -51,6 +53,8 @@ export interface Item {
   /** The sender asks that the body is not styled (XEP-0393, 7). */
   isUnstyled?: boolean;
   mentions?: Mention[];
+  /** Whether it mentions the user; undefined until the server has decided. */
+  isMention?: boolean;
   /** Of an own item that the server has not confirmed. */
   delivery?: "waiting" | "failed";
   problem?: string;

@@ -7,6 +7,7 @@ import { fold, type Message } from "./fold";
 import { indexOf, type Item, ME } from "./item";
 
 const LOOSE_MAX = 2000;
+const TAIL_MAX = 1000;
 
 export interface Page {
   /** In the archive's order, which for migrated messages is not that of their IDs. */
@@ -56,6 +57,17 @@ export class Timeline {
 
   get lastId(): string | undefined {
     return this.range.at(-1)?.stanzaId;
+  }
+
+  /** Of the last archived item that is shown or applied. */
+  get newestId(): string | undefined {
+    return (!this.hasNewer && this.tail.at(-1)?.stanzaId) || this.lastId;
+  }
+
+  has(stanzaId: string): boolean {
+    return [...this.range, ...(this.hasNewer ? [] : this.tail)].some(
+      (one) => one.stanzaId === stanzaId,
+    );
   }
 
   get messages(): Message[] {
@@ -147,6 +159,12 @@ export class Timeline {
     this.folded = undefined;
   }
 
+  /** Replaces some of the items that no archive has. The new ones keep their times. */
+  replaceLoose(test: (item: Item) => boolean, items: Item[]): void {
+    this.loose = [...this.loose.filter((item) => !test(item)), ...items];
+    this.folded = undefined;
+  }
+
   discard(id: string): void {
     this.returned.delete(id);
     this.loose = this.loose.filter((item) => item.id !== id);
@@ -180,6 +198,12 @@ export class Timeline {
     this.range = [...this.range, ...items];
     this.hasNewer &&= !isComplete && items.length > 0;
     this.prune();
+  }
+
+  /** Stops following a live stream that has run far ahead of the reader. */
+  limitTail(): void {
+    if (this.hasNewer || !this.isLoaded || this.tail.length <= TAIL_MAX) return;
+    this.show([...this.range, ...this.tail], this.hasOlder, true);
   }
 
   /** With more than twice `count` archived items, forgets all but the newest `count`. */

@@ -4,26 +4,28 @@ import { t } from "../i18n";
 import type { Item } from "../model/item";
 import { findKeywords } from "../model/mentions";
 import { plain } from "../model/styling";
-import { me } from "./client";
-import { authorName, type Conversation } from "./conversation";
+import { authorName, type Conversation, conversations } from "./conversation";
 import { refresh, unreadTotal } from "./inbox";
 import type { Address } from "./parse";
-import { nameOf, person } from "./people";
-import { preferences, setPreferences } from "./preferences";
-import { activityOf, stateOf } from "./presence";
+import { nameOf } from "./people";
+import { type Invitation, preferences, setPreferences } from "./preferences";
+import { stateOf } from "./presence";
+import { isSilenced } from "./status";
 import { toast } from "./store";
-import { isReading, openConversation } from "./view";
+import { isAttentive, isReading, openConversation } from "./view";
 
 const QUIET_MS = 2000; // between two sounds, in all tabs together
 const NAME_MS = 300; // for the sender's name to arrive, and for another tab to mark the message as read
 
 const shown = new Map<string, Notification>();
+/** The conversations with a notification about unread messages. */
+const notified = new Set<string>();
 let audio: AudioContext | undefined;
 /** For screen readers: the last message that arrived in the open conversation. */
 export let spoken = "";
 
 /** One line that stands for a message. */
-export function summarize({ kind, body, file, isModerated }: Item): string {
+export function summarize({ kind, subject, body, file, isModerated }: Item): string {
   if (kind === "tombstone")
     return isModerated
       ? t("A moderator removed this message.")
@@ -31,7 +33,10 @@ export function summarize({ kind, body, file, isModerated }: Item): string {
   if (kind === "encrypted") return t("This message is encrypted, and cannot be shown here.");
   if (kind === "call") return t("A call, which the web chat cannot answer.");
   if (kind === "invitation") return t("An invitation to a room");
-  return plain(body.replace(/^\/me /, "")) || (file?.name ?? "");
+  return (
+    plain([subject, body.replace(/^\/me /, "")].filter(Boolean).join(": ")) ||
+    (file?.name ?? "")
+  );
 }
 
 export function playSound(): void {
@@ -51,17 +56,25 @@ export function playSound(): void {
   }
 }
 
-function alert(address: Address, title: string, body: string): void {
-  const own = stateOf(me)!;
-  if (preferences.show === "dnd" || (own.show === "dnd" && !activityOf(own))) return;
+/** Unless a tab has just done so under this name. */
+function once(name: string, action: () => void): void {
+  void navigator.locks.request(name, { ifAvailable: true }, async (lock) => {
+    if (!lock) return;
+    action();
+    await new Promise((resolve) => setTimeout(resolve, QUIET_MS));
+  });
+}
+
+/** id: the same in every tab. */
+function alert(address: Address, title: string, body: string, id = ""): void {
+  if (isSilenced()) return;
   // A tab that the user has never touched may not play.
-  if (preferences.hasSound && navigator.userActivation.hasBeenActive)
-    void navigator.locks.request("sound", { ifAvailable: true }, async (lock) => {
-      if (!lock) return;
-      playSound();
-      await new Promise((resolve) => setTimeout(resolve, QUIET_MS));
-    });
-  if (window.Notification?.permission !== "granted" || document.hasFocus()) return;
+  if (preferences.hasSound && navigator.userActivation.hasBeenActive) once("sound", playSound);
+  if (window.Notification?.permission === "granted" && !isAttentive())
+    once(`alert ${address.jid} ${id}`, () => notify(address, title, body));
+}
+
+function notify(address: Address, title: string, body: string): void {
   try {
     const notification = new Notification(title, {
       body,
@@ -80,33 +93,43 @@ function alert(address: Address, title: string, body: string): void {
   }
 }
 
-/** The words that mark a room's message for the user. */
-export function ownKeywords({ room }: Conversation): string[] {
-  return room ? [...preferences.keywords, room.nick, person(me).name] : [];
+/** Which messages notify, unless it is muted. */
+export function levelOf({ room, notify, isGroupChat }: Conversation): "all" | "mentions" {
+  return room ? notify || (isGroupChat ? "all" : preferences.roomAlerts) : "all";
 }
 
 /** For a new message. In a muted conversation only a mention alerts. */
 export async function alertMessage(conversation: Conversation, item: Item): Promise<void> {
-  const { room, counter } = conversation;
+  const { jid, room, counter } = conversation;
+  const { isMention, body, stanzaId, id } = item;
   const name = authorName(item);
   if (isReading(conversation)) return void (spoken = `${name}: ${summarize(item)}`);
-  const isMention = conversation.refersToUser(item);
   if (
     !isMention &&
-    room &&
-    preferences.roomAlerts !== "all" &&
-    findKeywords(item.body, ownKeywords(conversation)).length === 0
+    levelOf(conversation) !== "all" &&
+    findKeywords(body, preferences.keywords).length === 0
   )
     return;
   await new Promise((resolve) => setTimeout(resolve, NAME_MS));
   // Whether it is muted may not be known yet.
-  if (counter.summary.isInDoubt && !room) await refresh(conversation.jid).catch(() => {});
-  if (counter.summary.unread > 0 && (isMention || !conversation.isMuted))
-    alert(
-      conversation,
-      room ? t("{0} in {1}", authorName(item), conversation.title) : conversation.title,
-      summarize(item),
-    );
+  if (counter.summary.isInDoubt && !room) await refresh(jid).catch(() => {});
+  if (counter.summary.unread === 0 || (conversation.isMuted && !isMention)) return;
+  notified.add(jid);
+  alert(
+    conversation,
+    room ? t("{0} in {1}", authorName(item), conversation.title) : conversation.title,
+    summarize(item),
+    stanzaId ?? id,
+  );
+}
+
+export async function alertInvitation(
+  { jid, name }: Invitation,
+  describe: () => string,
+): Promise<void> {
+  describe(); // fetches the inviter's name
+  await new Promise((resolve) => setTimeout(resolve, NAME_MS));
+  alert({ jid, kind: "room" }, name, describe());
 }
 
 /** After every change. */
@@ -114,6 +137,11 @@ export function updateAlerts(): void {
   const count = unreadTotal();
   const title = count > 0 ? `(${count > 999 ? "999+" : count}) ${t("Chat")}` : t("Chat");
   if (document.title !== title) document.title = title;
+  for (const jid of notified) {
+    if (conversations.get(jid)?.counter.summary.unread) continue;
+    notified.delete(jid);
+    closeNotifications(jid);
+  }
   const arrived = preferences.awaited.filter((jid) => stateOf(jid)?.show === "online");
   for (const jid of arrived) {
     toast(t("{0} is available.", nameOf(jid)));
@@ -123,6 +151,6 @@ export function updateAlerts(): void {
     setPreferences({ awaited: preferences.awaited.filter((jid) => !arrived.includes(jid)) });
 }
 
-export function closeNotifications(): void {
-  for (const notification of shown.values()) notification.close();
+export function closeNotifications(jid?: string): void {
+  for (const [tag, notification] of shown) if (tag === (jid ?? tag)) notification.close();
 }

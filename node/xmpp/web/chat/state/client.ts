@@ -51,6 +51,10 @@ export function hasCondition(error: unknown, ...conditions: string[]): boolean {
   return error instanceof StanzaError && conditions.includes(error.condition);
 }
 
+export function isTemporary(error: unknown): boolean {
+  return error instanceof NoAnswer || (error instanceof StanzaError && error.isTemporary);
+}
+
 interface Request {
   to: string;
   /** Gets the messages that precede the answer and name the request. */
@@ -115,11 +119,7 @@ export async function insist<T>(request: () => Promise<T>): Promise<T> {
       return await request();
     } catch (error) {
       const waitMs = RETRY_MS[attempt];
-      if (
-        !waitMs ||
-        !(error instanceof NoAnswer || (error instanceof StanzaError && error.isTemporary))
-      )
-        throw error;
+      if (!waitMs || !isTemporary(error)) throw error;
       await new Promise((resolve) => setTimeout(resolve, waitMs));
       if (session !== sessionNumber) throw new NoAnswer();
     }

@@ -4,13 +4,13 @@ import { t } from "../i18n";
 import { Counter } from "../model/counter";
 import { type Item, ME } from "../model/item";
 import { bare, localOf, resourceOf } from "../model/jid";
-import { findKeywords, type Named } from "../model/mentions";
-import { Timeline } from "../model/timeline";
+import type { Named } from "../model/mentions";
+import { type Page, Timeline } from "../model/timeline";
 import { readPage } from "./archive";
 import { explain, hasCondition, me, sessionNumber } from "./client";
+import { hasOutcome } from "./outcomes";
 import type { Address, Kind } from "./parse";
-import { nameOf, person } from "./people";
-import { wasReturned } from "./returned";
+import { nameOf } from "./people";
 import { type Room, roomOf } from "./room";
 import { changed } from "./store";
 
@@ -24,7 +24,18 @@ export interface Draft {
   mentioned: Named[];
 }
 
-export class Conversation implements Address {
+/** What the user has chosen for a conversation. The server's list has it. */
+export interface Options {
+  isMuted: boolean;
+  isFavourite: boolean;
+  /** Which of a room's messages notify; empty for the default. */
+  notify: "" | "all" | "mentions";
+  /** Marked as unread, perhaps at a stanza ID. */
+  isMarked: boolean;
+  markedId: string;
+}
+
+export class Conversation implements Address, Options {
   readonly timeline: Timeline;
   readonly counter: Counter;
   readonly room?: Room;
@@ -32,6 +43,12 @@ export class Conversation implements Address {
   name = "";
   isListed = false;
   isMuted = false;
+  isFavourite = false;
+  notify: Options["notify"] = "";
+  isMarked = false;
+  markedId = "";
+  /** A small private room. */
+  isGroupChat = false;
   /** The user is in the room through a team, and cannot leave. */
   isTeam = false;
   affiliation = "";
@@ -40,8 +57,16 @@ export class Conversation implements Address {
   readonly typing = new Map<string, { item: Item; timer: number }>();
   /** The IDs of the last own messages that the other side has received and read. */
   readonly seen = { received: "", displayed: "" };
-  /** The number of unread messages, and the newest ID, when the user opened it. */
-  unreadAtOpen?: { count: number; newestId?: string };
+  /** The other side's read position, as far as the server tells it. */
+  readByContact = "";
+  /** "New messages" stands before this one. */
+  divider?: Item;
+  /** Counts the loads after which the view is placed anew. Nothing counts as seen meanwhile. */
+  placing = 0;
+  /** The user has jumped to a message, perhaps past unread ones. */
+  hasJumped = false;
+  /** Counts the mentions in the live stream. */
+  mentionArrivals = 0;
   /** The stanza ID that a search result leads to. */
   target?: string;
   /** Why the archive could not be read. */
@@ -56,8 +81,8 @@ export class Conversation implements Address {
     readonly kind: Kind,
   ) {
     this.room = kind === "room" ? roomOf(jid) : undefined;
-    this.timeline = new Timeline(kind === "room", wasReturned);
-    this.counter = new Counter(kind === "room", (item) => this.mentionsUser(item));
+    this.timeline = new Timeline(kind === "room", (id) => hasOutcome(id, "returned"));
+    this.counter = new Counter(kind === "room");
   }
 
   get title(): string {
@@ -74,15 +99,6 @@ export class Conversation implements Address {
   /** In a room that hides addresses, a mention names the occupant. */
   refersToUser({ mentions = [] }: Item): boolean {
     return mentions.some(({ jid }) => jid === me || jid === `${this.jid}/${this.room?.nick}`);
-  }
-
-  /** The server also counts a name in the text, by rules of its own. */
-  private mentionsUser(item: Item): boolean | undefined {
-    if (!this.room) return false;
-    if (this.refersToUser(item)) return true;
-    return findKeywords(item.body, [this.room.nick, localOf(me), person(me).name]).length > 0
-      ? undefined
-      : false;
   }
 
   /** The live stream had a hole. */
@@ -103,31 +119,43 @@ export class Conversation implements Address {
     }));
   }
 
-  private async readLatest(): Promise<void> {
+  /** The last page, or else the pages around the message `id`. */
+  private async readLatest(id?: string): Promise<void> {
     const session = sessionNumber;
-    this.timeline.showLatest(
-      await readPage(this, { before: "" }).catch((error: unknown) => {
-        // There is no archive, so the live stream is all.
-        if (
-          hasCondition(
-            error,
-            "service-unavailable",
-            "feature-not-implemented",
-            "item-not-found",
-            "forbidden",
-          )
+    const orNothing = (error: unknown): Page => {
+      // There is no archive, so the live stream is all; or that message has expired.
+      if (
+        hasCondition(
+          error,
+          "service-unavailable",
+          "feature-not-implemented",
+          "item-not-found",
+          "forbidden",
         )
-          return { items: [], isComplete: true };
-        throw error;
-      }),
-    );
+      )
+        return { items: [], isComplete: true };
+      throw error;
+    };
+    const latest = await readPage(this, { before: "" }).catch(orNothing);
+    if (!id || latest.isComplete || latest.items.some(({ stanzaId }) => stanzaId === id))
+      this.timeline.showLatest(latest);
+    else {
+      const older = await readPage(this, { before: id }, CONTEXT).catch(orNothing);
+      const newer = await readPage(this, { after: older.items.at(-1)?.stanzaId ?? "" });
+      this.timeline.show(
+        [...older.items, ...newer.items],
+        !older.isComplete,
+        !newer.isComplete,
+      );
+    }
     this.session = session;
   }
 
-  /** Unless the timeline already reaches the present. */
-  loadLatest(): Promise<void> {
+  /** Unless the timeline already has that message, or without one reaches the present. */
+  loadAt(id?: string): Promise<void> {
     return this.run(async () => {
-      if (!this.isCurrent || this.timeline.hasNewer) await this.readLatest();
+      if (!this.isCurrent || (id ? !this.timeline.has(id) : this.timeline.hasNewer))
+        await this.readLatest(id);
     });
   }
 

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// The server's list of conversations (XEP-0430), with read positions (XEP-0490), muting and hiding.
+// The server's list of conversations (XEP-0430), with the user's options for each.
 import { attribute, child, isTrue, NS, type Stanza, stx, textOf } from "../connection/xml";
 import { t } from "../i18n";
+import { hasAnnouncements } from "./announcements";
 import {
   explain,
   hasCondition,
@@ -11,9 +12,8 @@ import {
   publish,
   quietly,
   sessionNumber,
-  StanzaError,
 } from "./client";
-import { type Conversation, conversationOf, conversations } from "./conversation";
+import { type Conversation, conversationOf, conversations, type Options } from "./conversation";
 import { type Kind, parseResult } from "./parse";
 import { INBOX } from "./presence";
 import { batched, changed } from "./store";
@@ -31,12 +31,14 @@ export const list = {
   isLoadingMore: false,
   /** How many answers have lacked the rooms of an unreachable peer. */
   partialCount: 0,
+  /** The cluster has no quorum, so the archives lack the newest messages. */
+  isDegraded: false,
+  /** The name by which the server finds mentions of the user. */
+  ownName: "",
 };
 
 /** The value says whether to ask even if the counts are clear by then. */
 const doubted = new Map<Conversation, boolean>();
-/** The read positions to publish; undefined while one is in flight and none waits. */
-const positions = new Map<Conversation, string | undefined>();
 let onEntry: (conversation: Conversation, isPresent: boolean) => void = () => {};
 
 /** The listener gets each answer about a single conversation. */
@@ -51,6 +53,13 @@ export function onPeerUnreachable(listener: typeof onPartial): void {
   onPartial = listener;
 }
 
+let onMode = () => {};
+
+/** The listener is called when `list.isDegraded` changes. */
+export function onDegraded(listener: typeof onMode): void {
+  onMode = listener;
+}
+
 function receiveEntry(message: Element, hasMessages: boolean): Conversation {
   const entry = child(message, "entry");
   const details = child(entry, "conversation", INBOX);
@@ -62,13 +71,21 @@ function receiveEntry(message: Element, hasMessages: boolean): Conversation {
   Object.assign(conversation, {
     name: attribute(details, "name") || conversation.name,
     affiliation: attribute(details, "affiliation"),
-    isListed: !isTrue(attribute(details, "hidden")),
+    isListed: !isTrue(attribute(details, "hidden")) || hasAnnouncements(conversation),
     isMuted: isTrue(attribute(details, "muted")),
     isTeam: isTrue(attribute(details, "team")),
+    isGroupChat: isTrue(attribute(details, "group")),
+    isFavourite: isTrue(attribute(details, "favourite")),
+    isMarked: isTrue(attribute(details, "marked")),
+    markedId: attribute(details, "marked-at"),
+    notify: attribute(details, "notify"),
+    readByContact: attribute(details, "read") || conversation.readByContact,
   });
+  if (conversation.room) conversation.room.listedNick = attribute(details, "nick");
   conversation.counter.setSnapshot({
     id: attribute(entry, "id") || undefined,
     displayed: attribute(details, "displayed") || undefined,
+    firstUnreadId: attribute(details, "first-unread") || undefined,
     unread: Number(attribute(entry, "unread")),
     mentions: Number(attribute(details, "mentions")),
     time: Date.parse(attribute(details, "stamp")) || 0,
@@ -99,11 +116,17 @@ async function ask({ max, after, only, isUnreadOnly = false, hasMessages = true 
     ),
   );
   const fin = child(answer, "fin");
-  const isComplete = isTrue(attribute(child(fin, "totals"), "complete"));
+  const totals = child(fin, "totals");
+  const isComplete = isTrue(attribute(totals, "complete"));
   const isPartial = child(fin, "unreachable", INBOX) !== undefined;
   if (isPartial) {
     list.partialCount++;
     onPartial();
+  }
+  list.ownName = attribute(totals, "name");
+  if (list.isDegraded !== (child(fin, "degraded", INBOX) !== undefined)) {
+    list.isDegraded = !list.isDegraded;
+    onMode();
   }
   changed();
   return {
@@ -111,6 +134,7 @@ async function ask({ max, after, only, isUnreadOnly = false, hasMessages = true 
     isPartial,
     next: isComplete ? undefined : textOf(child(fin, "set"), "last") || undefined,
     unread: Number(attribute(fin, "unread")),
+    flagged: Number(attribute(totals, "flagged")),
   };
 }
 
@@ -129,21 +153,23 @@ export function listRooms(hasMessages: boolean): Promise<Conversation[]> {
   return askAll({ only: stx`<only xmlns="${INBOX}" type="room"/>`, hasMessages });
 }
 
-/** The first page, and all conversations with unread messages, so that their sum is known. */
+/** The first page, the favourites, and all conversations with unread messages, so that their sum is known. */
 export async function loadList(): Promise<void> {
   const session = sessionNumber;
   const before = [...conversations.values()]
     .filter(({ room, isListed, counter }) => !room && isListed && counter.summary.newestId)
     .map((conversation) => [conversation, conversation.counter.summary.newestId] as const);
   try {
-    const { found, next, unread } = await ask({ max: FIRST_PAGE });
+    const { found, next, unread, flagged } = await ask({ max: FIRST_PAGE });
     Object.assign(list, { isLoaded: true, problem: "", next });
     if (next && unread > found.filter(({ counter }) => counter.summary.unread > 0).length)
       found.push(...(await askAll({ isUnreadOnly: true })));
+    if (next && flagged > new Set(found.filter((one) => one.isFavourite || one.isMarked)).size)
+      found.push(...(await askAll({ only: stx`<only xmlns="${INBOX}" type="flagged"/>` })));
     // They are on later pages, or gone, unless a message has overtaken the answer.
     for (const [one, newestId] of before)
       if (!found.includes(one) && one.counter.summary.newestId === newestId)
-        one.isListed = false;
+        one.isListed = hasAnnouncements(one);
     refreshDoubted();
   } catch (error) {
     if (session !== sessionNumber) return;
@@ -187,90 +213,51 @@ const refreshDoubted = batched(200, () => {
 });
 
 /** After an event. Asks the server again if the page cannot tell the counts by itself. */
-export function check(conversation: Conversation): void {
-  const isUnknown = list.isLoaded && !conversation.isListed;
+export function check(conversation: Conversation, isForced = false): void {
+  const isUnknown = isForced || (list.isLoaded && !conversation.isListed);
   if (!isUnknown && !conversation.counter.summary.isInDoubt) return;
   doubted.set(conversation, isUnknown || (doubted.get(conversation) ?? false));
   refreshDoubted();
 }
 
-async function publishPositions(conversation: Conversation): Promise<void> {
-  const { jid, room } = conversation;
-  try {
-    for (let id; (id = positions.get(conversation));) {
-      const payload = stx`<displayed xmlns="${NS.displayed}"><stanza-id xmlns="${NS.sid}" by="${room ? jid : me}" id="${id}"/></displayed>`;
-      positions.set(conversation, undefined);
-      await insist(() => publish(NS.displayed, jid, payload));
-      // In a busy room, not each message costs a commit.
-      if (room) await new Promise((resolve) => setTimeout(resolve, 500));
-    }
-  } catch (error) {
-    // It counts as unread again, and is published again when the user sees it.
-    if (!(error instanceof StanzaError) || error.isTemporary)
-      conversation.counter.forgetPosition();
-    changed();
-  } finally {
-    positions.delete(conversation);
-  }
-}
-
-/** Returns whether anything was unread. */
-export function markRead(conversation: Conversation): boolean {
-  const { counter } = conversation;
-  const { unread, newestId } = counter.summary;
-  if (unread === 0) return false;
-  counter.readUnarchived();
-  if (counter.read(newestId)) {
-    const isInFlight = positions.has(conversation);
-    positions.set(conversation, newestId);
-    if (!isInFlight) void publishPositions(conversation);
-  }
-  if (counter.summary.unread < unread) changed();
-  return true;
-}
-
-/** From any of the user's sessions, this one included. */
-export function receivePosition(item: Element): void {
-  const conversation = conversations.get(attribute(item, "id"));
-  conversation?.counter.read(attribute(child(child(item, "displayed"), "stanza-id"), "id"));
-  if (conversation?.isListed) check(conversation);
-  changed();
-}
-
-export async function setMuted(conversation: Conversation, isMuted: boolean): Promise<void> {
-  await publish(
-    INBOX,
-    conversation.jid,
-    stx`<conversation xmlns="${INBOX}" muted="${String(isMuted)}"/>`,
-  );
-  conversation.isMuted = isMuted;
-  changed();
-}
-
-/** Until it has a new message. */
-export async function hide(conversation: Conversation): Promise<void> {
-  const { jid, isMuted, counter } = conversation;
-  markRead(conversation);
+/** isHidden: until it has a new message. */
+export async function setOptions(
+  conversation: Conversation,
+  change: Partial<Options>,
+  isHidden = false,
+): Promise<void> {
+  const { jid, counter, isMuted, isFavourite, notify, isMarked, markedId } = {
+    ...conversation,
+    ...change,
+  };
+  const hidden = isHidden ? (counter.summary.newestId ?? "0") : "";
   await publish(
     INBOX,
     jid,
-    stx`<conversation xmlns="${INBOX}" muted="${String(isMuted)}" hidden="${counter.summary.newestId ?? "0"}"/>`,
+    stx`<conversation xmlns="${INBOX}" muted="${String(isMuted)}" favourite="${String(isFavourite)}" notify="${notify}"
+      marked="${String(isMarked)}" marked-at="${markedId}" hidden="${hidden}"/>`,
   );
-  conversation.isListed = false;
+  Object.assign(conversation, change, isHidden && { isListed: false });
   changed();
 }
 
-/** Newest first. */
+/** The favourites, and then the others; each newest first. */
 export function listed(): Conversation[] {
   return [...conversations.values()]
     .filter(({ isListed }) => isListed)
-    .sort((a, b) => b.counter.summary.time - a.counter.summary.time);
+    .sort(
+      (a, b) =>
+        Number(b.isFavourite) - Number(a.isFavourite) ||
+        b.counter.summary.time - a.counter.summary.time,
+    );
 }
 
-/** Of a muted conversation, only the mentions count. */
+/** Of a muted conversation, only the mentions count. One that is marked as unread counts at least once. */
 export function unreadTotal(): number {
   let total = 0;
-  for (const { isListed, isMuted, counter } of conversations.values())
-    if (isListed) total += isMuted ? counter.summary.mentions : counter.summary.unread;
+  for (const { isListed, isMuted, isMarked, counter } of conversations.values())
+    if (isListed)
+      total +=
+        (isMuted ? counter.summary.mentions : counter.summary.unread) || Number(isMarked);
   return total;
 }

@@ -3,7 +3,8 @@
 import { Refused } from "../connection/account";
 import { attribute, child, children, form, isTrue, NS, stx, textOf } from "../connection/xml";
 import { t } from "../i18n";
-import { domainOf, localOf, slug } from "../model/jid";
+import { bare, domainOf, localOf, resourceOf, slug } from "../model/jid";
+import { alertInvitation } from "./alerts";
 import {
   hasCondition,
   iq,
@@ -19,13 +20,16 @@ import {
 import { type Conversation, conversationOf, conversations } from "./conversation";
 import { list, listed, listRooms, refresh } from "./inbox";
 import { flushOutbox } from "./outbox";
-import { ownName, person } from "./people";
+import { nameOf, ownName, person } from "./people";
+import { type Invitation, preferences, setPreferences } from "./preferences";
 import { exit, join, readInfo, roomOf, SERVICE } from "./room";
 import { configure, invite } from "./room_admin";
 import { changed } from "./store";
 import { closeConversation, loadOpen, openConversation, view } from "./view";
 
 const JOINED_MAX = 150; // below the server's default limit for a session; the others are joined when opened
+const INVITATIONS_MAX = 20;
+const TEXT_MAX = 200; // characters of an invitation's texts
 const REJOIN_MS = 10_000;
 
 interface Bookmark {
@@ -36,11 +40,11 @@ interface Bookmark {
 }
 
 const bookmarks = new Map<string, Bookmark>();
-/** Invitations to rooms that are not in the list, by room. */
-export const invitations = new Map<
-  string,
-  { inviter: string; name: string; password: string }
->();
+
+function forgetInvitation(jid: string): void {
+  const invitations = preferences.invitations.filter((one) => one.jid !== jid);
+  if (invitations.length < preferences.invitations.length) setPreferences({ invitations });
+}
 
 function ownNick(jid: string): string {
   return bookmarks.get(jid)?.nick || person(me).name || localOf(me);
@@ -104,7 +108,7 @@ export function followEntry(conversation: Conversation, isPresent: boolean): voi
   const wasListed = conversation.isListed;
   if (!isPresent) conversation.isListed = isForeignBookmark(jid);
   if (conversation.isListed) {
-    invitations.delete(jid);
+    forgetInvitation(jid);
     // After a kick, only the user decides to return.
     if (
       bookmarks.get(jid)?.isAutojoin !== false &&
@@ -190,7 +194,7 @@ export function openRoom(jid: string, password = ""): Promise<void> {
   const joined = conversation.isListed
     ? enter(conversation)
     : joinAndKeep(conversation, password);
-  invitations.delete(jid);
+  forgetInvitation(jid);
   openConversation(conversation);
   return joined;
 }
@@ -217,6 +221,16 @@ export async function leaveRoom(conversation: Conversation): Promise<void> {
   conversation.isListed = false;
   if (view.open === conversation) closeConversation();
   changed();
+  if (await refresh(jid)) throw new Refused(whyStaying(conversation));
+}
+
+/** An earlier release lets no owner or admin leave. */
+export function whyStaying({ isTeam }: Conversation): string {
+  return isTeam
+    ? t(
+        "You are in this room through your team. You can mute it, but only an administrator can take you out.",
+      )
+    : t("Another owner must make you a member before you can leave.");
 }
 
 export interface NewRoom {
@@ -281,27 +295,33 @@ export async function createRoom({
   return conversation;
 }
 
-/** XEP-0045, 7.8.2. One that made the user a member needs no answer. */
-export async function receiveInvitation(jid: string, x: Element): Promise<void> {
-  if (await refresh(jid).catch(() => undefined)) return;
-  const name = await readInfo(jid).then(
-    (info) => info.name,
-    () => "",
+export function describeInvitation({ jid, inviter }: Invitation): string {
+  return t(
+    "{0} invites you to this room.",
+    bare(inviter) === jid ? resourceOf(inviter) : nameOf(bare(inviter)),
   );
-  invitations.set(jid, {
-    inviter: attribute(child(x, "invite"), "from"),
-    name: name || localOf(jid),
-    password: textOf(x, "password"),
-  });
-  changed();
 }
 
-export function declineInvitation(jid: string): void {
+/** XEP-0045, 7.8.2. One that made the user a member needs no answer. */
+export async function receiveInvitation(jid: string, x: Element): Promise<void> {
+  const listed = await refresh(jid).catch(() => undefined);
+  const name = listed?.title ?? (await readInfo(jid).catch(() => undefined))?.name;
+  const invitation = {
+    jid,
+    inviter: attribute(child(x, "invite"), "from").slice(0, TEXT_MAX),
+    name: (name || localOf(jid)).slice(0, TEXT_MAX),
+    password: textOf(x, "password").slice(0, TEXT_MAX),
+  };
+  const others = preferences.invitations.filter((one) => one.jid !== jid);
+  if (!listed) setPreferences({ invitations: [...others, invitation].slice(-INVITATIONS_MAX) });
+  await alertInvitation(invitation, () => describeInvitation(invitation));
+}
+
+export function declineInvitation({ jid, inviter }: Invitation): void {
   send(
-    stx`<message xmlns="jabber:client" to="${jid}"><x xmlns="${NS.mucUser}"><decline to="${invitations.get(jid)?.inviter ?? ""}"/></x></message>`,
+    stx`<message xmlns="jabber:client" to="${jid}"><x xmlns="${NS.mucUser}"><decline to="${inviter}"/></x></message>`,
   );
-  invitations.delete(jid);
-  changed();
+  forgetInvitation(jid);
 }
 
 export interface FoundRoom {

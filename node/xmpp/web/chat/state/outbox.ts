@@ -21,8 +21,9 @@ import {
   stream,
 } from "./client";
 import type { Conversation } from "./conversation";
-import { check, refresh } from "./inbox";
-import { isPageId, setReturned } from "./returned";
+import { check, list, refresh } from "./inbox";
+import { isPageId, setOutcome } from "./outcomes";
+import { isColleague, person } from "./people";
 import { showsPresenceTo } from "./roster";
 import { changed, changedNow } from "./store";
 
@@ -138,6 +139,7 @@ function transmit(outgoing: Outgoing): boolean {
     phase,
   } = outgoing;
   if (phase !== "waiting" || sessions.includes(sessionNumber)) return true;
+  if (room?.isLocal && list.isDegraded) return false;
   if (room && room.phase !== "in") {
     if (room.phase === "out" && room.condition && room.condition !== "wait")
       setPhase(outgoing, "failed", room.problem);
@@ -181,16 +183,24 @@ export function receiveBounce(message: Element): Conversation | undefined {
     ![jid, bare(jid), domainOf(jid), me, domain].includes(kind === "chat" ? bare(from) : from)
   )
     return undefined;
-  setPhase(outgoing, "failed", explain(new StanzaError(message)), true);
+  const error = new StanzaError(message);
+  setPhase(outgoing, "failed", explain(error), true);
+  // Without a quorum a room refuses it, and it then waits here.
+  if (outgoing.conversation.room?.isLocal && error.isTemporary)
+    quietly(
+      refresh(me).then(
+        () => list.isDegraded && outgoing.phase === "failed" && retry(outgoing.item.id),
+      ),
+    );
   if (kind !== "room" && outgoing.returned)
-    setReturned(outgoing.item.id, true); // a room does not archive what it refuses
+    setOutcome(outgoing.item.id, "returned"); // a room does not archive what it refuses
   else if (kind === "chat") quietly(rememberReturned(outgoing.conversation, outgoing.item.id));
   return outgoing.conversation;
 }
 
 /** For a message that is not known to be stored. Anybody can send an error, so the archive must have the message. */
 export async function rememberReturned(conversation: Conversation, id: string): Promise<void> {
-  if (isPageId(id) && (await isArchived(conversation, id))) setReturned(id, true);
+  if (isPageId(id) && (await isArchived(conversation, id))) setOutcome(id, "returned");
 }
 
 export const isInOutbox = (id: string) => outbox.has(id);
@@ -200,7 +210,7 @@ export function retry(id: string): void {
   if (!outgoing) return;
   outgoing.sessions = [];
   outgoing.after = outgoing.conversation.counter.summary.newestId; // past a copy that was returned
-  setReturned(id, false);
+  setOutcome(id, "returned", false);
   setPhase(outgoing, "waiting");
   transmit(outgoing);
 }
@@ -208,7 +218,7 @@ export function retry(id: string): void {
 export function discard(id: string): void {
   const outgoing = outbox.get(id);
   outgoing?.conversation.timeline.discard(id);
-  outgoing?.conversation.counter.discard(id);
+  outgoing?.conversation.counter.forgetUnarchived((item) => item.id === id);
   outbox.delete(id);
   changedNow();
 }
@@ -327,15 +337,29 @@ export function sendText(
   );
 }
 
-export function sendFile(conversation: Conversation, file: Required<SharedFile>): void {
-  const { url, name, size, type } = file;
+export function sendFile(conversation: Conversation, file: SharedFile): void {
+  const { url, name, size, type = "" } = file;
+  const details = [
+    size ? stx`<size>${String(size)}</size>` : "",
+    type && stx`<media-type>${type}</media-type>`,
+  ];
   submit(conversation, { file }, [
     stx`<body>${url}</body><x xmlns="${NS.oob}"><url>${url}</url></x>
-      <file-sharing xmlns="urn:xmpp:sfs:0"><file xmlns="urn:xmpp:file:metadata:0"><name>${name}</name><size>${String(size)}</size><media-type>${type}</media-type></file>
+      <file-sharing xmlns="urn:xmpp:sfs:0"><file xmlns="urn:xmpp:file:metadata:0"><name>${name}</name>${details}</file>
       <sources><url-data xmlns="http://jabber.org/protocol/url-data" target="${url}"/></sources></file-sharing>
       <fallback xmlns="${NS.fallback}" for="urn:xmpp:sfs:0"><body/></fallback>`,
     ...requests(conversation),
   ]);
+}
+
+/** As ordinary text, which every client shows. It names the author as the readers of the original knew them. */
+export function forwardedText(
+  { jid = "", nick, subject, body }: Message,
+  from: Conversation,
+): string {
+  const isAnonymous = from.room && !from.room.info?.features.has("muc_nonanonymous");
+  const name = (!isAnonymous && person(jid).name) || nick || jid || from.title;
+  return [`> ${t("Forwarded from {0}", name)}`, subject, body].filter(Boolean).join("\n");
 }
 
 export function sendRetraction(conversation: Conversation, message: Message): void {
@@ -384,13 +408,23 @@ export function sendTyping(conversation: Conversation, isTyping: boolean): void 
   );
 }
 
-/** Receipts and markers reveal that the user is online, so only those who see that anyway get them. */
+/** Users of other servers learn what the user has read only if they see the user's presence. */
+export function sharesReading({ jid, kind }: Conversation): boolean {
+  return kind === "chat" && (showsPresenceTo(jid) || isColleague(jid));
+}
+
+/** A receipt reveals that the user is online. A colleague gets one once the user has read or written in the chat. */
 export function sendReceipt(conversation: Conversation, { id }: Item): void {
-  if (id && showsPresenceTo(conversation.jid))
+  const { jid, counter, timeline } = conversation;
+  const isKnown =
+    showsPresenceTo(jid) ||
+    counter.hasPosition ||
+    timeline.messages.some(({ author }) => author === ME);
+  if (id && isKnown && sharesReading(conversation))
     send(envelope(conversation, newId(), [stx`<received xmlns="${NS.receipts}" id="${id}"/>`]));
 }
 
 export function sendDisplayed(conversation: Conversation, { id }: Item): void {
-  if (id && showsPresenceTo(conversation.jid))
+  if (id && sharesReading(conversation))
     send(envelope(conversation, newId(), [stx`<displayed xmlns="${NS.markers}" id="${id}"/>`]));
 }

@@ -132,6 +132,9 @@ function readChange(
 }
 
 function readContent(message: Element, isRoom: boolean): Partial<Item> {
+  // XEP-0384: an empty message only manages the keys.
+  const omemo = child(message, "encrypted");
+  if (child(omemo, "header") && !child(omemo, "payload")) return {};
   if (
     children(message).some(
       (one) => ENCRYPTED.has(one.localName) || one.namespaceURI === "jabber:x:encrypted",
@@ -149,12 +152,14 @@ function readContent(message: Element, isRoom: boolean): Partial<Item> {
     return { kind: "call" };
   const text = {
     ...readText(message),
+    subject: textOf(message, "subject") || undefined,
     isUnstyled: Boolean(child(message, "unstyled", NS.styling)),
   };
-  if (!child(message, "body"))
-    return isRoom && child(message, "subject")
-      ? { kind: "subject", body: textOf(message, "subject") }
-      : {};
+  if (!child(message, "body")) {
+    if (isRoom && child(message, "subject"))
+      return { kind: "subject", body: text.subject ?? "" };
+    if (!text.subject) return {};
+  }
   const replace = child(message, "replace", NS.correct);
   if (replace) return { ...text, kind: "correction", target: attribute(replace, "id") };
   const file = readFile(message, text.body.trim());
@@ -182,6 +187,7 @@ function read(message: Element, address: Address, result?: Element): Item {
       stampOf(child(result, "forwarded")) ||
       Math.min(stampOf(message), Date.now()) ||
       Date.now(),
+    isMention: result && child(result, "mention", NS.mamExtension) !== undefined,
     ...authorOf(message, address, !result),
     ...(readChange(message, isRoom && attribute(message, "from") === address.jid, !result) ??
       readContent(message, isRoom)),

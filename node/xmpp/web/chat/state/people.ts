@@ -13,13 +13,14 @@ import {
 } from "../connection/xml";
 import { t } from "../i18n";
 import { domainOf } from "../model/jid";
-import type { Named } from "../model/mentions";
+import { matches, type Named } from "../model/mentions";
 import { domain, hasCondition, insist, iq, me, quietly } from "./client";
 import { contacts } from "./roster";
 import { batched, changed } from "./store";
 
 const PEOPLE = "urn:presenced:people:0";
 const BATCH_MAX = 200;
+const NAME_WORDS_MAX = 3;
 const FIELDS = [
   "name",
   "title",
@@ -188,7 +189,7 @@ export async function completeCard(jid: string): Promise<void> {
 }
 
 /** XEP-0055 */
-export async function searchPeople(text: string): Promise<Named[]> {
+async function searchNames(text: string): Promise<Named[]> {
   const answer = await iq(
     "set",
     domain,
@@ -202,6 +203,26 @@ export async function searchPeople(text: string): Promise<Named[]> {
     if (!people.has(jid)) people.set(jid, { ...NOBODY, name });
     return { jid, name: name || jid };
   });
+}
+
+/** The directory finds names. If it finds nobody, the last words may be a department or a job title. */
+export async function searchPeople(text: string): Promise<Named[]> {
+  const words = text.split(/\s+/);
+  const whole = await searchNames(text);
+  for (
+    let count = Math.min(words.length - 1, NAME_WORDS_MAX);
+    whole.length === 0 && count > 0;
+    count--
+  ) {
+    const found = (await searchNames(words.slice(0, count).join(" "))).slice(0, BATCH_MAX);
+    if (found.length === 0) continue;
+    for (const { jid } of found) asked.add(jid);
+    await fetchPeople(found.map(({ jid }) => jid));
+    return found.filter(({ jid }) =>
+      matches(`${person(jid).title} ${person(jid).department}`, words.slice(count).join(" ")),
+    );
+  }
+  return whole;
 }
 
 /** Replaces these elements of the user's vCard, and keeps the others. */

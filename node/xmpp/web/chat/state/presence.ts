@@ -5,16 +5,21 @@ import { base64 } from "../connection/account";
 import { attribute, child, children, NS, type Stanza, stx, textOf } from "../connection/xml";
 import { t } from "../i18n";
 import { bare } from "../model/jid";
-import { domain, iq, me, send } from "./client";
+import { domain, iq, me, send, stream } from "./client";
 import { isColleague, setPhotoHash } from "./people";
 import { preferences } from "./preferences";
 import { seesPresenceOf, showsPresenceTo } from "./roster";
+import { sessionState, statusPayload } from "./status";
 import { batched, changed } from "./store";
 
 const WATCHED_MAX = 100; // half of the server's default for all sessions of a user
 const RENEW_MS = 30 * 60_000; // before the server ends a subscription
 const SHOWS = ["dnd", "online", "away", "offline"] as const; // the first one of any resource counts
-const ACTIVITIES = { "On the phone": "phone", "In a meeting": "meeting" } as const;
+const ACTIVITIES = {
+  "On the phone": "phone",
+  "On a call": "call",
+  "In a meeting": "meeting",
+} as const;
 
 export const INBOX = "urn:presenced:inbox:0";
 export const INBOX_ROOMS = "urn:presenced:inbox:rooms";
@@ -99,16 +104,20 @@ export function receiveTemporary(sender: string, items: Element): void {
       record(temporary, presence);
 }
 
-/** Undefined if the user may not see it. */
+/** Of this session, the user's other sessions, and the desk phone and calendar. */
+export function ownStates(): State[] {
+  const others = [...(ordinary.get(me) ?? [])].filter(([jid]) => jid !== stream.jid);
+  return [sessionState(), ...others.map(([, state]) => state)];
+}
+
+/** Undefined if the user may not see it. The user's own state is the one that colleagues see. */
 export function stateOf(jid: string): State | undefined {
-  if (jid === me) {
-    // A call or a meeting, or Do Not Disturb on the desk phone.
-    const published = ordinary.get(me)?.get(`${me}/published`);
-    return published?.show === "dnd" && (activityOf(published) || preferences.show !== "dnd")
-      ? published
-      : preferences;
-  }
-  const resources = seesPresenceOf(jid) ? (ordinary.get(jid) ?? []) : temporary.get(jid);
+  const resources =
+    jid === me
+      ? ownStates()
+      : seesPresenceOf(jid)
+        ? (ordinary.get(jid) ?? [])
+        : temporary.get(jid);
   if (!resources) return undefined;
   const states = [...resources.values()];
   return (
@@ -119,7 +128,7 @@ export function stateOf(jid: string): State | undefined {
   );
 }
 
-export function activityOf({ show, status }: State): "phone" | "meeting" | undefined {
+export function activityOf({ show, status }: State): "phone" | "call" | "meeting" | undefined {
   return show === "dnd" && Object.hasOwn(ACTIVITIES, status)
     ? ACTIVITIES[status as keyof typeof ACTIVITIES]
     : undefined;
@@ -136,16 +145,17 @@ export function showName(show: State["show"]): string {
 
 export function describe(state: State): string {
   const activity = activityOf(state);
-  if (activity) return activity === "phone" ? t("On the phone") : t("In a meeting");
+  if (activity)
+    return { phone: t("On the phone"), call: t("On a call"), meeting: t("In a meeting") }[
+      activity
+    ];
   return state.status ? `${showName(state.show)} · ${state.status}` : showName(state.show);
 }
 
 /** The children of the user's presence. */
 export function ownPayload(hasCaps = true): (Stanza | "")[] {
-  const { show, status } = preferences;
   return [
-    show === "online" ? "" : stx`<show>${show}</show>`,
-    status && stx`<status>${status}</status>`,
+    ...statusPayload(),
     hasCaps
       ? stx`<c xmlns="${NS.caps}" hash="sha-1" node="${NS.preferences}" ver="${capsHash}"/>`
       : "",
@@ -156,8 +166,11 @@ function subscribe(jid: string): void {
   send(stx`<presence xmlns="jabber:client" to="${jid}">${ownPayload()}</presence>`);
 }
 
+/** With <yield/>, the session takes the status of a connected one while it awaits resumption. */
 export function broadcast(): void {
-  send(stx`<presence xmlns="jabber:client">${ownPayload()}</presence>`);
+  send(
+    stx`<presence xmlns="jabber:client">${ownPayload()}<yield xmlns="${NS.session}"/></presence>`,
+  );
   watched.forEach(subscribe);
 }
 

@@ -4,7 +4,10 @@ import { attribute, child, children, formValue, NS, stx } from "../connection/xm
 import { t } from "../i18n";
 import { isContent, type Item, ME } from "../model/item";
 import { bare, resourceOf } from "../model/jid";
+import { findKeywords } from "../model/mentions";
 import { alertMessage } from "./alerts";
+import { loadAnnouncements } from "./announcements";
+import { readIsMention } from "./archive";
 import {
   explain,
   me,
@@ -15,7 +18,7 @@ import {
   StanzaError,
 } from "./client";
 import { type Conversation, conversationOf, conversations } from "./conversation";
-import { check, receivePosition, refresh } from "./inbox";
+import { check, list, refresh } from "./inbox";
 import { enter, receiveBookmarks, receiveInvitation, rejoinLater } from "./membership";
 import {
   flushOutbox,
@@ -25,7 +28,10 @@ import {
   rememberReturned,
   sendReceipt,
 } from "./outbox";
+import { setOutcome } from "./outcomes";
 import { addressOf, parseLive } from "./parse";
+import { isServer } from "./people";
+import { receivePosition } from "./positions";
 import { receivePreferences } from "./preferences";
 import {
   CLIENT_NAME,
@@ -38,7 +44,7 @@ import {
 import { exit, loadInfo, receiveOccupant, type Room, rooms, statusCodes } from "./room";
 import { blocked, receiveBlocking, receiveRoster, requests } from "./roster";
 import { changed, toast } from "./store";
-import { trimIfUnseen, view } from "./view";
+import { isReading, trimIfUnseen, view } from "./view";
 
 const TYPING_MS = 30_000;
 
@@ -54,7 +60,11 @@ function receiveEvent(from: string, items: Element): void {
 }
 
 /** Chat states, receipts and markers. */
-function receiveSignals({ typing, seen }: Conversation, message: Element, item: Item): void {
+function receiveSignals(
+  { typing, seen, room }: Conversation,
+  message: Element,
+  item: Item,
+): void {
   const state = child(message, undefined, NS.chatStates)?.localName;
   const { author } = item;
   if (state ?? isContent(item)) {
@@ -71,6 +81,9 @@ function receiveSignals({ typing, seen }: Conversation, message: Element, item: 
     });
   seen.received = attribute(child(message, "received", NS.receipts), "id") || seen.received;
   seen.displayed = attribute(child(message, "displayed", NS.markers), "id") || seen.displayed;
+  if (room) return;
+  setOutcome(seen.received, "received");
+  setOutcome(seen.displayed, "displayed");
 }
 
 /** Returns whether the message is only the room's own notice. */
@@ -84,6 +97,41 @@ function receiveRoomNotice(room: Room, message: Element, item: Item): boolean {
   return item.kind === "subject" && (!item.stanzaId || child(message, "delay") !== undefined);
 }
 
+/** The server decides about every message that could mention the user. The page does only if no archive has it. */
+async function findMention(conversation: Conversation, item: Item): Promise<void> {
+  const { room, timeline } = conversation;
+  item.isMention = false;
+  if (!room || item.author === ME || !isContent(item)) return;
+  const names = [room.mentionNick, list.ownName].filter(Boolean);
+  if (!room.isLocal || !item.stanzaId) {
+    item.isMention =
+      conversation.refersToUser(item) || findKeywords(item.body, names).length > 0;
+    return;
+  }
+  const text = [
+    item.reply?.quote,
+    item.body,
+    item.file?.url,
+    ...(item.mentions ?? []).map(({ jid }) => jid),
+  ]
+    .join(" ")
+    .toLowerCase();
+  if (![me, ...names].some((name) => text.includes(name.toLowerCase()))) return;
+  item.isMention = undefined;
+  item.isMention = await readIsMention(conversation, item.stanzaId).catch(() => undefined);
+  if (item.isMention) conversation.mentionArrivals++;
+  timeline.invalidate();
+  changed();
+}
+
+/** During an upgrade, the server does not keep it yet. */
+async function receiveAnnouncement(conversation: Conversation, item: Item): Promise<void> {
+  const current = await loadAnnouncements().catch(() => []);
+  if (!current.some(({ body }) => body === item.body)) record(conversation, item);
+  changed();
+  await alertMessage(conversation, item);
+}
+
 /** Returns whether it is a message that the page did not have. */
 function record(conversation: Conversation, item: Item): boolean {
   const { timeline, counter, room } = conversation;
@@ -92,6 +140,10 @@ function record(conversation: Conversation, item: Item): boolean {
   check(conversation);
   trimIfUnseen(conversation);
   if (!isNew || !isContent(item)) return false;
+  if (view.open === conversation && !isReading(conversation) && counter.summary.unread === 1)
+    conversation.divider = item;
+  // The cluster may have lost its quorum.
+  if (!room && !item.stanzaId && !list.isDegraded) check(conversation, true);
   if (!room && (item.author === ME || counter.summary.unread > 0)) conversation.isListed = true;
   return true;
 }
@@ -113,10 +165,13 @@ function receiveContent(message: Element, isCarbon: boolean): void {
   // Another server's history may have been read before, which the page cannot know.
   if (conversation.room?.isLocal === false && child(message, "delay"))
     return void conversation.timeline.add(item);
+  if (isServer(address.jid) && !item.stanzaId && !item.id)
+    return void receiveAnnouncement(conversation, item);
+  const decided = findMention(conversation, item);
   if (!record(conversation, item) || item.author === ME) return;
   if (!isCarbon && child(message, "request", NS.receipts)) sendReceipt(conversation, item);
   if (!child(message, "delay") || address.kind === "announcement")
-    void alertMessage(conversation, item);
+    void decided.then(() => alertMessage(conversation, item));
 }
 
 /** The error for a message of an earlier page. Those for typing notices and receipts do not wait on the server. */

@@ -34,6 +34,8 @@ export class Room {
   problem = "";
   condition = "";
   nick = "";
+  /** The nickname by which the server finds mentions, if its list has the room. */
+  listedNick = "";
   password = "";
   subject = "";
   ownOccupantId = "";
@@ -51,6 +53,10 @@ export class Room {
   /** Whether it is at this cluster or a peer, and so has this server's guarantees. */
   get isLocal(): boolean {
     return domainOf(this.jid) === SERVICE;
+  }
+
+  get mentionNick(): string {
+    return this.listedNick || this.nick || localOf(me);
   }
 
   get self(): Occupant | undefined {

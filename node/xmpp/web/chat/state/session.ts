@@ -7,31 +7,36 @@ import type { Stream } from "../connection/stream";
 import { changePassword } from "../connection/uds";
 import { NS, stx } from "../connection/xml";
 import { t } from "../i18n";
+import { ME } from "../model/item";
 import { bare } from "../model/jid";
 import { closeNotifications, updateAlerts } from "./alerts";
+import { countAnnouncements, loadAnnouncements } from "./announcements";
 import { beginSession, iq, me, quietly, sessionNumber, stream } from "./client";
 import { conversationOf, conversations } from "./conversation";
 import { uploads } from "./files";
-import { loadList, onPeerUnreachable, onRefreshed, refresh } from "./inbox";
+import { checkIdle, watchIdle } from "./idle";
+import { list, loadList, onDegraded, onPeerUnreachable, onRefreshed, refresh } from "./inbox";
 import { followEntry, joinRooms } from "./membership";
 import { flushOutbox, unsent } from "./outbox";
 import type { Address } from "./parse";
 import { refreshPeople } from "./people";
-import { loadPreferences, onPreferences, preferences } from "./preferences";
+import { flushPositions, publishEarlyPositions } from "./positions";
+import { loadPreferences, onPreferences } from "./preferences";
 import { broadcast, forgetPresence, startSubscriptions, updateSubscriptions } from "./presence";
 import { receive } from "./receive";
-import { forgetOccupancy, sendStatusToRooms } from "./room";
+import { forgetOccupancy } from "./room";
 import { loadBlocked, loadRoster, requests } from "./roster";
+import { announce, forgetAnnounced, isAnnounced } from "./status";
 import { batched, changed, onChange } from "./store";
 import { closeConversation, loadOpen, readIfSeen, view } from "./view";
 
 const RETRY_MS = 10_000;
+const QUORUM_MS = 3000; // between two requests that ask whether it is back
+const SPOOL_MS = 15_000; // for the other nodes to commit what they have spooled
 const LOGOUT_MS = 3000; // for revoking the tokens
 
 let isLeaving = false;
 let passwordChange = Promise.resolve();
-/** What the last broadcast said; undefined before the initial presence. */
-let announced: string | undefined;
 
 /** Set if the session has ended with unsent messages. The page then shows only those. */
 export let farewell: { notice: string; proceed: () => void } | undefined;
@@ -69,14 +74,6 @@ export function changeOwnPassword(current: string, next: string): Promise<void> 
   return change;
 }
 
-function announce(): void {
-  const state = `${preferences.show} ${preferences.status}`;
-  if (state === announced) return;
-  announced = state;
-  broadcast();
-  sendStatusToRooms();
-}
-
 /** Until it succeeds, or the session ends. */
 async function keepTrying(action: () => Promise<void>): Promise<void> {
   for (
@@ -102,12 +99,35 @@ function catchUp(): void {
     () => view.open && !view.open.isListed && quietly(refresh(view.open.jid)),
   );
   void keepTrying(joinRooms);
-  if (!view.open?.room) void loadOpen();
+  quietly(loadAnnouncements());
+  if (!view.open?.room || list.isDegraded) void loadOpen();
+}
+
+/** Reads again what may lack the messages from a time without a quorum. */
+async function repair(): Promise<void> {
+  await publishEarlyPositions().catch(() => {});
+  await loadList();
+  for (const conversation of list.isDegraded ? [] : conversations.values()) {
+    const { kind, counter } = conversation;
+    if (kind !== "chat" || !counter.summary.newestId) continue;
+    counter.forgetUnarchived(({ author }) => author !== ME);
+    if (view.open === conversation) void conversation.readBack();
+    else conversation.markStale();
+  }
+  await loadOpen();
+  changed();
+}
+
+function followQuorum(): void {
+  if (list.isDegraded) return void loadOpen(); // a room's join waits
+  flushOutbox();
+  void repair();
+  setTimeout(() => void repair(), SPOOL_MS);
 }
 
 async function begin(): Promise<void> {
   const session = sessionNumber;
-  announced = undefined;
+  forgetAnnounced();
   requests.clear();
   forgetPresence();
   forgetOccupancy();
@@ -119,7 +139,7 @@ async function begin(): Promise<void> {
   void keepTrying(loadRoster);
   await keepTrying(loadPreferences); // they have the status
   if (session !== sessionNumber) return;
-  announce();
+  announce(true);
   flushOutbox();
   catchUp();
   await startSubscriptions();
@@ -138,8 +158,13 @@ export function startSession(next: Stream): void {
   keepFresh(next.account);
   onRefreshed(followEntry);
   onPeerUnreachable(batched(3 * RETRY_MS, () => quietly(joinRooms())));
+  onDegraded(followQuorum);
+  setInterval(() => list.isDegraded && stream.isConnected && quietly(refresh(me)), QUORUM_MS);
+  watchIdle(announce);
   onPreferences(() => {
-    if (announced !== undefined) announce();
+    checkIdle();
+    announce();
+    countAnnouncements();
     updateSubscriptions();
   });
   addEventListener("storage", () => {
@@ -166,7 +191,12 @@ export function startSession(next: Stream): void {
       beginSession(next, bare(next.jid));
       quietly(begin());
     },
-    resumed: () => announced !== undefined && catchUp(),
+    resumed() {
+      if (!isAnnounced()) return;
+      broadcast(); // the server may have given it another session's status
+      catchUp();
+    },
+    closing: flushPositions,
     refused: () =>
       void passwordChange.then(() => leave(t("Your session has ended. Sign in again."))),
   });

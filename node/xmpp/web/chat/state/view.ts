@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 // What the user is looking at.
 import { save } from "../connection/account";
-import { type Item, isContent, ME } from "../model/item";
+import type { Message } from "../model/fold";
+import type { Item } from "../model/item";
+import { readNextMention } from "./archive";
 import { quietly } from "./client";
 import { type Conversation, conversationOf } from "./conversation";
-import { markRead, refresh } from "./inbox";
-import { sendDisplayed } from "./outbox";
+import { idleSince } from "./idle";
+import { list, refresh, setOptions } from "./inbox";
 import type { Address } from "./parse";
+import { markAllRead, markRead } from "./positions";
 import { loadInfo } from "./room";
 import { changedNow } from "./store";
 
@@ -17,71 +20,124 @@ export const view = {
   panel: undefined as "details" | "search" | undefined,
   /** Whether the newest message is on the screen. */
   isAtBottom: true,
-  /** Counts the requests to put the focus into the message field, or to scroll to the end. */
+  /** The messages as they were rendered, with the places of the first and the last on the screen. */
+  shown: undefined as { messages: Message[]; first: number; last: number } | undefined,
+  /** Counts the requests to put the focus into the message field, or to scroll to the read position. */
   focusRequests: 0,
   scrollRequests: 0,
 };
 
+export function isAttentive(): boolean {
+  return document.visibilityState === "visible" && document.hasFocus() && !idleSince;
+}
+
+/** Whether the user sees a message that arrives now. */
 export function isReading(conversation: Conversation): boolean {
   return (
     view.open === conversation &&
     view.isAtBottom &&
+    view.shown !== undefined &&
     conversation.isCurrent &&
     !conversation.timeline.hasNewer &&
-    document.visibilityState === "visible" &&
-    document.hasFocus()
+    isAttentive()
   );
 }
 
-export function read(conversation: Conversation): void {
-  const { last } = conversation.counter.summary;
-  if (markRead(conversation) && last && last.author !== ME && isContent(last))
-    sendDisplayed(conversation, last);
-}
-
-/** After every change, and when the window gets the focus. */
+/** Advances the read position to the last message on the screen. After a jump, the first unread one must show first. */
 export function readIfSeen(): void {
-  if (view.open && isReading(view.open)) read(view.open);
+  const { open, shown } = view;
+  if (
+    !open?.isCurrent ||
+    open.placing > 0 ||
+    shown?.messages !== open.timeline.messages ||
+    !isAttentive()
+  )
+    return;
+  const { counter, timeline } = open;
+  const { unread, firstUnreadId } = counter.summary;
+  const { messages, first, last } = shown;
+  const start = counter.findUnread(messages);
+  if (unread === 0 || (start >= first && (!firstUnreadId || timeline.has(firstUnreadId))))
+    open.hasJumped = false;
+  if (unread === 0 || open.hasJumped) return;
+  const seen = start < 0 ? [] : messages.slice(start, last + 1);
+  if (last === messages.length - 1 && !timeline.hasNewer) markRead(open, timeline.newestId);
+  else if (seen.length > 0)
+    markRead(open, seen.findLast(({ stanzaId }) => stanzaId)?.stanzaId, seen);
 }
 
-/** A room's archive is read after the join, so that nothing falls between the two. */
-export async function loadOpen(): Promise<void> {
+async function place(conversation: Conversation, load: () => Promise<void>): Promise<void> {
+  conversation.placing++;
+  changedNow();
+  await load();
+  conversation.placing--;
+  const { timeline, target } = conversation;
+  if (!timeline.messages.some(({ stanzaId }) => stanzaId === target))
+    conversation.target = undefined;
+  if (view.open === conversation && !conversation.target) view.scrollRequests++;
+  changedNow();
+}
+
+/** Opens at the read position, or at the message that the user has jumped to. */
+function placeAtUnread(conversation: Conversation): Promise<void> {
+  const { jid, counter, timeline } = conversation;
+  return place(conversation, async () => {
+    if (!conversation.isCurrent || counter.summary.isInDoubt)
+      await refresh(jid).catch(() => {});
+    await conversation.loadAt(conversation.target ?? counter.summary.firstUnreadId);
+    conversation.hasJumped = conversation.target !== undefined;
+    if (!conversation.hasJumped)
+      conversation.divider =
+        timeline.messages[counter.findUnread(timeline.messages)] ?? conversation.divider;
+  });
+}
+
+/** If the timeline may have a hole. A room's archive is read after the join, so that nothing falls between the two. */
+export async function loadOpen(isOpening = false): Promise<void> {
   const { open } = view;
-  if (!open) return;
+  if (!open || (open.room?.phase === "joining" && !list.isDegraded)) return;
   if (open.room) quietly(loadInfo(open.room));
-  await open.room?.joining;
-  await open.loadLatest();
+  if (view.isAtBottom) open.target = undefined;
+  if (isOpening || !open.isCurrent) await placeAtUnread(open);
 }
 
 export function trimIfUnseen(conversation: Conversation): void {
-  if (view.open !== conversation || view.isAtBottom || conversation.timeline.hasNewer)
-    conversation.timeline.trim(KEPT_ITEMS);
+  const { timeline, counter } = conversation;
+  if (
+    view.open !== conversation ||
+    timeline.hasNewer ||
+    (view.isAtBottom && counter.summary.unread < KEPT_ITEMS / 2)
+  )
+    timeline.trim(KEPT_ITEMS);
+  else timeline.limitTail();
+}
+
+export function clearMark(conversation: Conversation): void {
+  if (conversation.isMarked)
+    quietly(setOptions(conversation, { isMarked: false, markedId: "" }));
 }
 
 /** at: a search result, whose context is shown. */
 export function openConversation(address: Address, at?: Item): Conversation {
   const conversation = conversationOf(address);
-  const { unread, newestId } = conversation.counter.summary;
   if (view.open !== conversation) {
     // On a phone, the Back button then leads to the list.
     if (!view.open && !history.state) history.pushState("conversation", "");
-    conversation.unreadAtOpen = unread > 0 ? { count: unread, newestId } : undefined;
+    conversation.divider = view.shown = undefined;
     if (view.panel === "search" && !at) view.panel = undefined;
-    if (!conversation.isListed) quietly(refresh(address.jid));
+    if (at ?? !conversation.isListed) quietly(refresh(address.jid));
   }
-  Object.assign(view, { open: conversation, isAtBottom: !at });
+  conversation.target = at?.stanzaId ?? (conversation.markedId || undefined);
+  conversation.hasJumped = conversation.target !== undefined;
+  Object.assign(view, { open: conversation, isAtBottom: !conversation.hasJumped });
   save("open", { jid: address.jid, kind: address.kind });
-  conversation.target = undefined;
-  if (at) void conversation.showContext(at);
-  else {
+  if (at) {
+    if (conversation.room) quietly(loadInfo(conversation.room));
+    void place(conversation, () => conversation.showContext(at));
+  } else {
     view.focusRequests++;
-    void loadOpen().then(
-      () =>
-        view.open === conversation &&
-        !conversation.problem &&
-        document.hasFocus() &&
-        read(conversation),
-    );
+    clearMark(conversation);
+    void loadOpen(true);
   }
   changedNow();
   return conversation;
@@ -98,9 +154,24 @@ export function showPanel(panel: typeof view.panel): void {
   changedNow();
 }
 
+/** The user skips what is unread. */
 export function showNewest(conversation: Conversation): void {
-  Object.assign(conversation, { target: undefined, unreadAtOpen: undefined });
-  void conversation.loadLatest();
-  if (view.open === conversation) view.scrollRequests++;
+  Object.assign(conversation, { target: undefined, divider: undefined });
+  markAllRead(conversation);
+  if (!conversation.isCurrent || conversation.timeline.hasNewer)
+    void place(conversation, () => conversation.loadAt());
+  else if (view.open === conversation) view.scrollRequests++;
   changedNow();
+}
+
+/** The next one below the screen. After the last, it returns to the read position. */
+export async function showNextMention(conversation: Conversation): Promise<void> {
+  const { shown } = view;
+  const { firstUnreadId = "", readIndex } = conversation.counter.summary;
+  const lastId = shown?.messages[shown.last]?.stanzaId ?? "";
+  const next = await readNextMention(
+    conversation,
+    parseInt(lastId) >= readIndex ? lastId : firstUnreadId,
+  );
+  if (view.open === conversation) openConversation(conversation, next);
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Photos, initials and states.
-import { Hash, Megaphone } from "lucide-preact";
+import { Hash, Megaphone, Users } from "lucide-preact";
 import { useEffect } from "preact/hooks";
 import { colorIndex, initials } from "../model/format";
 import { resourceOf } from "../model/jid";
@@ -49,28 +49,33 @@ export function Avatar({ jid, name = nameOf(jid ?? ""), size = "medium", state }
 export function RoomAvatar({
   jid,
   hash = "",
+  isGroupChat = false,
   size = "medium",
 }: {
   jid: string;
   hash?: string;
+  isGroupChat?: boolean;
   size?: Size;
 }) {
   const photo = photoOf(jid, hash);
   return (
     <span class={`avatar ${size} square tint-${colorIndex(jid, COLORS)}`} aria-hidden>
-      {photo ? <img src={photo} alt="" /> : <Hash />}
+      {photo ? <img src={photo} alt="" /> : isGroupChat ? <Users /> : <Hash />}
     </span>
   );
 }
 
 export function ConversationAvatar({
-  conversation: { jid, kind, room },
+  conversation: { jid, kind, room, isGroupChat },
   size,
 }: {
   conversation: Conversation;
   size?: Size;
 }) {
-  if (room) return <RoomAvatar jid={jid} hash={room.info?.photo} size={size} />;
+  if (room)
+    return (
+      <RoomAvatar jid={jid} hash={room.info?.photo} isGroupChat={isGroupChat} size={size} />
+    );
   return kind === "private" ? (
     <Avatar name={resourceOf(jid)} size={size} />
   ) : (

@@ -4,6 +4,7 @@ import { CloudOff } from "lucide-preact";
 import { useEffect, useState } from "preact/hooks";
 import { t } from "../i18n";
 import { stream } from "../state/client";
+import { list } from "../state/inbox";
 
 const GRACE_MS = 700; // a failover is usually faster
 
@@ -33,6 +34,17 @@ export function Banner() {
   }, [isConnected]);
   return (
     <div id="reconnecting" role="status">
+      {isConnected && list.isDegraded && (
+        <p class="degraded">
+          <CloudOff />
+          <span>
+            <strong>{t("Some servers are down.")}</strong>{" "}
+            {t(
+              "Chats work, but their recent history may be incomplete, and messages to rooms wait. The page catches up by itself.",
+            )}
+          </span>
+        </p>
+      )}
       {isShown && !isConnected && (
         <p>
           <CloudOff />

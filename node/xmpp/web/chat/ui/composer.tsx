@@ -223,7 +223,8 @@ function TooLong({
 
 export function Composer(props: Props) {
   const { conversation, context, setContext } = props;
-  const { draft, title } = conversation;
+  const { draft, title, room } = conversation;
+  const label = room ? t("Message in {0}", title) : t("Message to {0}", title);
   const { field, edited, changed, insert, update } = useField(props);
   const mentions = useMentions(conversation, field.current, insert);
   const typing = useTyping(conversation);
@@ -309,8 +310,8 @@ export function Composer(props: Props) {
             rows={1}
             dir="auto"
             enterkeyhint="send"
-            aria-label={t("Message to {0}", title)}
-            placeholder={t("Message to {0}", title)}
+            aria-label={label}
+            placeholder={label}
             {...mentions.attributes}
             onInput={() => {
               changed();

@@ -4,14 +4,18 @@ import {
   ArrowLeft,
   Bell,
   BellOff,
+  BellRing,
   CheckCheck,
   EllipsisVertical,
   EyeOff,
   Info,
   Lock,
+  MessageSquareDot,
   Paperclip,
   Phone,
   Search,
+  Star,
+  StarOff,
   UserPlus,
   Users,
   X,
@@ -20,15 +24,19 @@ import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { t } from "../i18n";
 import type { Message } from "../model/fold";
 import { telUrl } from "../model/format";
+import { levelOf } from "../state/alerts";
+import { hasAnnouncements } from "../state/announcements";
 import { me, report } from "../state/client";
-import type { Conversation } from "../state/conversation";
-import { hide, setMuted } from "../state/inbox";
-import { enter, joinAndKeep } from "../state/membership";
+import type { Conversation, Options } from "../state/conversation";
+import { setOptions } from "../state/inbox";
+import { describeInvitation, enter, joinAndKeep, openRoom } from "../state/membership";
 import { person } from "../state/people";
+import { markAllRead } from "../state/positions";
+import { preferences } from "../state/preferences";
 import { requestVoice } from "../state/room_admin";
 import { blocked, setBlocked } from "../state/roster";
 import { toast } from "../state/store";
-import { closeConversation, read, showPanel, view } from "../state/view";
+import { clearMark, closeConversation, showPanel, view } from "../state/view";
 import { ConversationAvatar, StateText, useWatchedState } from "./avatar";
 import { Card, personMenu } from "./card";
 import { addFiles, Composer, type Context } from "./composer";
@@ -39,23 +47,108 @@ import { RoomPanel } from "./room_panel";
 import { SearchPanel } from "./search";
 import { IconButton, isComposing } from "./widgets";
 
-export function conversationMenu(conversation: Conversation): MenuItems {
-  const { jid, kind, isMuted, isListed, room, counter } = conversation;
-  const hideIt = () =>
-    report(hide(conversation).then(() => view.open === conversation && back()));
+/** It closes the conversation, because opening it removes the mark. */
+export function markUnread(conversation: Conversation, markedId = ""): void {
+  report(
+    setOptions(conversation, { isMarked: true, markedId }).then(
+      () => view.open === conversation && back(),
+    ),
+  );
+}
+
+function showLevels(conversation: Conversation): void {
+  const chosen = conversation.isMuted ? "muted" : levelOf(conversation);
+  const levels = [
+    ["all", t("All messages"), ""],
+    ["mentions", t("Mentions and keywords"), ""],
+    ["muted", t("Muted"), t("Only mentions notify and count in the total.")],
+  ] as const;
+  const save = (level: string) =>
+    setOptions(
+      conversation,
+      level === "muted"
+        ? { isMuted: true }
+        : { isMuted: false, notify: level as Options["notify"] },
+    );
+  show(() => (
+    <FormDialog
+      title={t("Notifications")}
+      verb={t("Save")}
+      submit={(value) => save(value("level"))}
+    >
+      <fieldset class="cards">
+        <legend>{conversation.title}</legend>
+        {levels.map(([level, name, hint]) => (
+          <label>
+            <input type="radio" name="level" value={level} defaultChecked={level === chosen} />
+            <span>
+              {name}
+              <small>{hint}</small>
+            </span>
+          </label>
+        ))}
+      </fieldset>
+    </FormDialog>
+  ));
+}
+
+/** For a conversation that the server lists. */
+function optionItems(conversation: Conversation): MenuItems {
+  const { isFavourite, isMarked, room, counter } = conversation;
+  if (room ? !room.isLocal : !counter.summary.newestId) return [];
   return [
-    counter.summary.unread > 0 && {
+    counter.summary.unread === 0 &&
+      !isMarked && {
+        label: t("Mark as unread"),
+        icon: MessageSquareDot,
+        action: () => markUnread(conversation),
+      },
+    {
+      label: isFavourite ? t("Remove from favourites") : t("Add to favourites"),
+      icon: isFavourite ? StarOff : Star,
+      action: () => report(setOptions(conversation, { isFavourite: !isFavourite })),
+    },
+    room && {
+      label: t("Notifications"),
+      icon: BellRing,
+      action: () => showLevels(conversation),
+    },
+  ];
+}
+
+export function conversationMenu(conversation: Conversation): MenuItems {
+  const { jid, kind, isMuted, isListed, isMarked, room, counter } = conversation;
+  const read = () => {
+    markAllRead(conversation);
+    clearMark(conversation);
+  };
+  const hide = () => {
+    markAllRead(conversation);
+    report(
+      setOptions(conversation, { isMarked: false, markedId: "" }, true).then(
+        () => view.open === conversation && back(),
+      ),
+    );
+  };
+  return [
+    (counter.summary.unread > 0 || isMarked) && {
       label: t("Mark as read"),
       icon: CheckCheck,
-      action: () => read(conversation),
+      action: read,
     },
+    ...(isListed ? optionItems(conversation) : []),
     isListed && {
       label: isMuted ? t("Unmute") : t("Mute"),
       icon: isMuted ? Bell : BellOff,
-      action: () => report(setMuted(conversation, !isMuted)),
+      action: () => report(setOptions(conversation, { isMuted: !isMuted })),
     },
     isListed &&
-      !room && { label: t("Hide until the next message"), icon: EyeOff, action: hideIt },
+      !room &&
+      !hasAnnouncements(conversation) && {
+        label: t("Hide until the next message"),
+        icon: EyeOff,
+        action: hide,
+      },
     "-",
     kind === "chat" &&
       jid !== me && {
@@ -172,6 +265,13 @@ function obstacle(
         requestVoice(room);
         toast(t("The moderators were asked."));
       },
+    ];
+  const invitation = preferences.invitations.find((one) => one.jid === jid);
+  if (invitation && room?.phase === "out")
+    return [
+      describeInvitation(invitation),
+      t("Join"),
+      () => report(openRoom(jid, invitation.password)),
     ];
   if (room?.phase !== "out" || ["", "wait"].includes(room.condition)) return undefined;
   const askPassword = () =>

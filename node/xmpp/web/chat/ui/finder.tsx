@@ -12,8 +12,10 @@ import { type FoundRoom, openRoom, searchRooms } from "../state/membership";
 import { nameOf, person, searchPeople } from "../state/people";
 import { readInfo, SERVICE } from "../state/room";
 import { contacts } from "../state/roster";
+import { Search as MessageSearch } from "../state/search";
 import { closeConversation, openConversation } from "../state/view";
 import { Avatar, RoomAvatar, StateText, useWatchedState } from "./avatar";
+import { Results } from "./search";
 import { Empty, Loading, Problem, useOptions, useRequest } from "./widgets";
 
 const PEOPLE_MAX = 20;
@@ -36,21 +38,38 @@ export function usePeople(typed: string) {
     problem,
     isLoading,
   } = useRequest(text, () => (text ? searchPeople(text) : Promise.resolve([])), true);
-  if (!text) return { jids: [], problem: "", isLoading: false };
+  if (!text) return { jids: [], hasMore: false, problem: "", isLoading: false };
   const own = [...contacts.values()].filter(({ jid, name }) => matches(name || jid, text));
   const found = data.filter(({ name }) => !isLoading || matches(name, text));
-  const jids = [...new Set([...own, ...found].map(({ jid }) => jid))].slice(0, PEOPLE_MAX);
+  const jids = [...new Set([...own, ...found].map(({ jid }) => jid))];
   if (isAddress(text) && jids.length === 0 && !isLoading) jids.push(text.toLowerCase());
   return {
-    jids,
+    jids: jids.slice(0, PEOPLE_MAX),
+    hasMore: jids.length > PEOPLE_MAX,
     problem: isLoading ? "" : problem && t("The directory search is not available."),
     isLoading,
   };
 }
 
-export function PersonLines({ jid, isWatched = false }: { jid: string; isWatched?: boolean }) {
+function jobOf(jid: string): string {
+  return [person(jid).title, person(jid).department].filter(Boolean).join(" · ");
+}
+
+/** among: the whole list. Namesakes with the same job also get their address. */
+export function PersonLines({
+  jid,
+  among,
+  isWatched = false,
+}: {
+  jid: string;
+  among: string[];
+  isWatched?: boolean;
+}) {
   const state = useWatchedState(isWatched ? jid : undefined);
-  const { title, department, email } = person(jid);
+  const job = jobOf(jid);
+  const isAmbiguous =
+    !job ||
+    among.some((one) => one !== jid && nameOf(one) === nameOf(jid) && jobOf(one) === job);
   return (
     <>
       <Avatar jid={jid} state={state} />
@@ -59,7 +78,9 @@ export function PersonLines({ jid, isWatched = false }: { jid: string; isWatched
           <strong>{nameOf(jid)}</strong>
           <StateText state={state} />
         </span>
-        <small>{[title, department].filter(Boolean).join(" · ") || email || jid}</small>
+        <small>
+          {[isAmbiguous && (person(jid).email || jid), job].filter(Boolean).join(" · ")}
+        </small>
       </span>
     </>
   );
@@ -91,6 +112,7 @@ export function RoomLines({ room: { jid, name, description } }: { room: FoundRoo
 export function Finder({ children }: { children: ComponentChildren }) {
   const [typed, setTyped] = useState("");
   const text = typed.trim();
+  const [search, setSearch] = useState<MessageSearch>();
   const people = usePeople(text);
   const { data: found = [], isLoading } = useRequest(
     text,
@@ -110,7 +132,7 @@ export function Finder({ children }: { children: ComponentChildren }) {
     ),
   ].slice(0, ROOMS_MAX);
   const jids = people.jids.filter((jid) => !rooms.some((room) => room.jid === jid));
-  const count = jids.length + rooms.length;
+  const count = search ? 0 : jids.length + rooms.length;
   const { active, onKeyDown, option } = useOptions(text, count, (index) => {
     setTyped("");
     if (index < jids.length) openConversation({ jid: jids[index]!, kind: "chat" });
@@ -133,14 +155,32 @@ export function Finder({ children }: { children: ComponentChildren }) {
           aria-expanded={count > 0}
           aria-controls={count > 0 ? "found" : undefined}
           aria-activedescendant={count > 0 ? `found-${active}` : undefined}
-          onInput={(event) => setTyped(event.currentTarget.value)}
+          onInput={(event) => {
+            setSearch(undefined);
+            setTyped(event.currentTarget.value);
+          }}
           onKeyDown={(event) => onKeyDown(event) || (event.key === "Escape" && setTyped(""))}
         />
       </div>
       {!text ? (
         children
+      ) : search ? (
+        <div class="scroller">
+          <Results id="found-messages" search={search} />
+        </div>
       ) : (
         <>
+          <button
+            id="find-messages"
+            class="row"
+            onClick={() => {
+              setSearch(new MessageSearch({ words: text }));
+              focusFinder();
+            }}
+          >
+            <Search />
+            {t("Search all messages")}
+          </button>
           {count > 0 && (
             <div id="found" class="scroller" role="listbox" aria-label={t("Search results")}>
               {jids.length > 0 && (
@@ -150,7 +190,7 @@ export function Finder({ children }: { children: ComponentChildren }) {
                   </p>
                   {jids.map((jid, index) => (
                     <div key={jid} class="row" data-jid={jid} {...option("found", index)}>
-                      <PersonLines jid={jid} isWatched />
+                      <PersonLines jid={jid} among={jids} isWatched />
                     </div>
                   ))}
                 </div>
@@ -176,6 +216,9 @@ export function Finder({ children }: { children: ComponentChildren }) {
           )}
           <div role="status" class={count > 0 ? "" : "scroller"}>
             <Problem text={people.problem} />
+            {people.hasMore && (
+              <p class="hint">{t("More people match. Add a department or a job title.")}</p>
+            )}
             {count === 0 &&
               (people.isLoading || isLoading ? (
                 <Loading />

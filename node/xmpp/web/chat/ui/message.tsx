@@ -6,6 +6,8 @@ import {
   Contact,
   Copy,
   Ellipsis,
+  Forward,
+  MessageSquareDot,
   MessageSquareText,
   Pencil,
   Reply,
@@ -19,19 +21,23 @@ import { clockTime, fullTime } from "../model/format";
 import { type Item, ME } from "../model/item";
 import { localOf } from "../model/jid";
 import { findKeywords } from "../model/mentions";
-import { ownKeywords, summarize } from "../state/alerts";
+import { summarize } from "../state/alerts";
 import { me, report } from "../state/client";
 import { authorName, type Conversation } from "../state/conversation";
+import { list } from "../state/inbox";
 import { acceptInvitation } from "../state/membership";
 import { discard, isInOutbox, retry, sendRetraction, toggleReaction } from "../state/outbox";
 import { isServer } from "../state/people";
+import { preferences } from "../state/preferences";
 import { moderate } from "../state/room_admin";
 import { changedNow } from "../state/store";
 import { Avatar, RoomAvatar } from "./avatar";
 import { Body } from "./body";
 import { showCard } from "./card";
+import { markUnread } from "./conversation";
 import { QUICK_EMOJIS, showEmojis } from "./emoji";
 import { FileCard } from "./file";
+import { showForward } from "./forward";
 import { confirm, showMenu } from "./layers";
 import { IconButton } from "./widgets";
 
@@ -83,6 +89,13 @@ function Actions({ conversation, message, begin }: Props) {
         icon: Copy,
         action: () => void navigator.clipboard.writeText(body || (file?.url ?? "")),
       },
+      { label: t("Forward"), icon: Forward, action: () => showForward(conversation, message) },
+      stanzaId !== undefined &&
+        room?.isLocal !== false && {
+          label: t("Mark as unread"),
+          icon: MessageSquareDot,
+          action: () => markUnread(conversation, stanzaId),
+        },
       jid !== undefined &&
         !isServer(jid) && {
           label: t("Show the profile"),
@@ -201,6 +214,11 @@ function Content({ message, keywords }: { message: Message; keywords: string[] }
   if (kind !== "text") return <p class="notice">{summarize(message)}</p>;
   return (
     <>
+      {message.subject && (
+        <p class="subject" dir="auto">
+          {message.subject}
+        </p>
+      )}
       {body && (
         <div class="body">
           <Body
@@ -239,13 +257,16 @@ export function TopicRow({ message }: { message: Message }) {
 
 export function MessageRow({ isContinued, ...props }: Props & { isContinued: boolean }) {
   const { conversation, message } = props;
-  const { jid, time, author, kind, delivery, stanzaId } = message;
+  const { jid, time, author, kind, delivery, stanzaId, isMention } = message;
   const [isHovered, setHovered] = useState(false);
   const [isFocused, setFocused] = useState(false);
   const name = authorName(message) || conversation.title;
-  const keywords = author === ME ? [] : findKeywords(message.body, ownKeywords(conversation));
-  const isMention =
-    keywords.length > 0 || (author !== ME && conversation.refersToUser(message));
+  const { room } = conversation;
+  const names = room && isMention ? [room.mentionNick, list.ownName] : [];
+  const keywords =
+    author === ME || !room
+      ? []
+      : findKeywords(message.body, [...preferences.keywords, ...names]);
   const looks = [
     isContinued && "is-continued",
     isMention && "is-mention",

@@ -1,19 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 // The scrolling list of messages. It reads more of the archive near either end, and keeps its place meanwhile.
-import { ArrowDown } from "lucide-preact";
+import { ArrowDown, ArrowUp, AtSign } from "lucide-preact";
 import { useEffect, useLayoutEffect, useMemo, useRef } from "preact/hooks";
 import { locale, t } from "../i18n";
 import type { Message } from "../model/fold";
 import { dayHeading, daysBetween } from "../model/format";
-import { indexOf, isContent, ME } from "../model/item";
-import { ownKeywords } from "../state/alerts";
-import { stream } from "../state/client";
+import { indexOf, ME } from "../model/item";
+import { report, stream } from "../state/client";
 import type { Conversation } from "../state/conversation";
 import { uploads } from "../state/files";
+import { list as inbox } from "../state/inbox";
+import { hasOutcome } from "../state/outcomes";
 import { peopleVersion } from "../state/people";
+import { preferences } from "../state/preferences";
 import { rosterVersion } from "../state/roster";
 import { changed } from "../state/store";
-import { showNewest, view } from "../state/view";
+import { openConversation, readIfSeen, showNewest, showNextMention, view } from "../state/view";
 import { ConversationAvatar } from "./avatar";
 import { UploadCard } from "./file";
 import { type Begin, keyOf, MessageRow, TopicRow } from "./message";
@@ -21,29 +23,29 @@ import { Loading, moveFocus, Problem } from "./widgets";
 
 const EDGE_PIXELS = 500; // from an end, where the next page is read
 const BOTTOM_PIXELS = 40;
+const ABOVE_UNREAD_PIXELS = 60;
+const SEEN_PIXELS = 120; // of a tall message
 const GROUP_MS = 5 * 60_000; // messages of one author that share a heading
 
-function firstUnread({ unreadAtOpen, timeline }: Conversation): Message | undefined {
-  if (!unreadAtOpen) return undefined;
-  const end = indexOf(unreadAtOpen.newestId) ?? Infinity;
-  return timeline.messages
-    .filter((one) => one.author !== ME && isContent(one) && (indexOf(one.stanzaId) ?? 0) <= end)
-    .slice(-unreadAtOpen.count)[0];
-}
-
 /** "Read" or "Delivered", below the user's last message. */
-function progressOf({ seen, room }: Conversation, last: Message | undefined): string {
+function progressOf(
+  { seen, room, readByContact }: Conversation,
+  last: Message | undefined,
+): string {
   if (room || last?.author !== ME || last.delivery || last.kind !== "text") return "";
-  return seen.displayed === last.id
-    ? t("Read")
-    : seen.received === last.id
-      ? t("Delivered")
-      : "";
+  const has = (outcome: keyof typeof seen) =>
+    (last.id !== "" && seen[outcome] === last.id) || hasOutcome(last.id, outcome);
+  if (has("displayed") || (indexOf(readByContact) ?? 0) >= (indexOf(last.stanzaId) ?? Infinity))
+    return t("Read");
+  return has("received") ? t("Delivered") : "";
 }
 
 function rowsOf(conversation: Conversation, begin: Begin | undefined) {
   const { messages } = conversation.timeline;
-  const unread = firstUnread(conversation);
+  const { divider: first } = conversation;
+  const unread =
+    first &&
+    messages.findLast(({ stanzaId, id }) => stanzaId === first.stanzaId && id === first.id);
   return messages.map((message, index) => {
     const former = messages[index - 1];
     const isNewDay = !former || daysBetween(former.time, message.time) !== 0;
@@ -79,20 +81,43 @@ function rowsOf(conversation: Conversation, begin: Begin | undefined) {
   });
 }
 
+/** One element for each message. */
+function rowsIn(list: HTMLElement): HTMLElement[] {
+  return [...list.querySelector(".rows")!.children] as HTMLElement[];
+}
+
+function shownIn(list: HTMLElement, messages: Message[]): typeof view.shown {
+  const { scrollTop, clientHeight } = list;
+  const rows = rowsIn(list);
+  return {
+    messages,
+    first: rows.findIndex((row) => row.offsetTop + row.offsetHeight > scrollTop),
+    last: rows.findLastIndex(
+      (row) =>
+        row.offsetTop + Math.min(row.offsetHeight, SEEN_PIXELS) <= scrollTop + clientHeight,
+    ),
+  };
+}
+
+/** At the bottom the list follows new messages, but it never scrolls past an unread one by itself. */
 function useScrolling(conversation: Conversation) {
   const scroller = useRef<HTMLDivElement>(null);
   /** A message on the screen, and its distance from the top. */
   const anchor = useRef<{ element: HTMLElement; offset: number }>();
   const done = useRef({
     target: "",
-    hasUnread: false,
+    messages: [] as Message[],
     scrollRequests: view.scrollRequests,
     top: -1,
   }).current;
-  const { timeline } = conversation;
+  const { timeline, counter } = conversation;
+  done.messages = timeline.messages;
   const measure = () => {
     const { scrollTop, scrollHeight, clientHeight } = scroller.current!;
-    if (clientHeight === 0) return; // a panel covers it
+    if (view.open !== conversation) return;
+    view.shown = undefined;
+    if (clientHeight === 0 || conversation.placing > 0) return; // a panel may cover it
+    view.shown = shownIn(scroller.current!, done.messages);
     const below = scrollHeight - scrollTop - clientHeight;
     const element = [...scroller.current!.querySelectorAll("article")].find(
       ({ offsetTop }) => offsetTop >= scrollTop,
@@ -106,30 +131,33 @@ function useScrolling(conversation: Conversation) {
     if (view.isAtBottom !== isAtBottom) changed();
     view.isAtBottom = isAtBottom;
     if (!conversation.isCurrent) return;
+    readIfSeen();
     if (timeline.hasOlder && scrollTop < EDGE_PIXELS) conversation.loadMore(true);
     else if (timeline.hasNewer && below < EDGE_PIXELS) conversation.loadMore(false);
   };
   const restore = () => {
-    const list = scroller.current!;
+    const list = scroller.current;
+    if (!list || list.clientHeight === 0) return void (view.shown = undefined);
+    if (conversation.placing > 0) done.target = "";
     const target =
       conversation.target !== done.target && list.querySelector<HTMLElement>(".is-target");
-    const unread =
-      !done.hasUnread && timeline.isLoaded && list.querySelector<HTMLElement>(".divider.new");
+    const unread = !conversation.hasJumped && rowsIn(list)[counter.findUnread(done.messages)];
     if (done.scrollRequests !== view.scrollRequests) view.isAtBottom = true;
     else if (
+      !target &&
       done.top >= 0 &&
       list.scrollTop < done.top - 1 &&
       list.scrollHeight - list.scrollTop - list.clientHeight > 1
     )
       measure(); // the user has just scrolled up
     if (target) list.scrollTop = target.offsetTop - list.clientHeight / 3;
-    else if (unread) list.scrollTop = unread.offsetTop - 60;
-    else if (view.isAtBottom) list.scrollTop = list.scrollHeight;
+    else if (view.isAtBottom)
+      list.scrollTop = unread ? unread.offsetTop - ABOVE_UNREAD_PIXELS : list.scrollHeight;
     else if (anchor.current?.element.isConnected && list.scrollTop === done.top)
       list.scrollTop = anchor.current.element.offsetTop - anchor.current.offset;
+    if (conversation.placing > 0) return;
     if (target || !conversation.target) done.target = conversation.target ?? "";
-    if (!timeline.hasNewer) done.scrollRequests = view.scrollRequests;
-    done.hasUnread ||= Boolean(unread) || (conversation.isCurrent && !conversation.isLoading);
+    done.scrollRequests = view.scrollRequests;
     measure();
   };
   useEffect(() => {
@@ -178,10 +206,10 @@ export function Messages({
       rosterVersion,
       locale(),
       conversation.target,
-      conversation.unreadAtOpen,
+      conversation.divider,
       !begin,
       room?.self?.role,
-      ownKeywords(conversation).join(),
+      preferences.keywords.join(),
       stream.socket.server,
       new Date().getDate(),
     ],
@@ -191,16 +219,18 @@ export function Messages({
     view.scrollRequests,
     conversation.isLoading,
     conversation.isCurrent,
+    conversation.placing,
   ]);
   const progress = progressOf(conversation, timeline.messages.at(-1));
-  const { unread } = counter.summary;
+  const { unread, mentions } = counter.summary;
+  const isBehind = conversation.hasJumped && unread > 0;
   const onKeyDown = (event: KeyboardEvent) =>
     event.key === "Escape"
       ? document.querySelector<HTMLElement>("#composer")?.focus()
       : moveFocus(event, "article");
   const reload = () => {
     conversation.markStale();
-    showNewest(conversation);
+    openConversation(conversation);
   };
   return (
     <div class="messages-frame">
@@ -213,7 +243,10 @@ export function Messages({
         onScroll={onScroll}
         onKeyDown={onKeyDown}
         data-current={
-          conversation.isCurrent && !conversation.isLoading && (!room || room.phase === "in")
+          conversation.isCurrent &&
+          !conversation.isLoading &&
+          !conversation.placing &&
+          (!room || room.phase === "in")
         }
       >
         <div>
@@ -222,7 +255,7 @@ export function Messages({
           ) : (
             !problem && <Loading />
           )}
-          <div>{rows}</div>
+          <div class="rows">{rows}</div>
           {timeline.hasNewer && <Loading />}
           {progress && <p class="progress">{progress}</p>}
           {[...uploads]
@@ -235,8 +268,22 @@ export function Messages({
               {t("Try again")}
             </button>
           </Problem>
-          <Problem text={room?.condition === "wait" ? room.problem : ""} />
+          <Problem text={room?.condition === "wait" && !inbox.isDegraded ? room.problem : ""} />
         </div>
+      </div>
+      <div class="jumps">
+        {isBehind && (
+          <button class="to-unread" onClick={() => openConversation(conversation)}>
+            <ArrowUp />
+            {t("First unread")}
+          </button>
+        )}
+        {mentions > 0 && (isBehind || !view.isAtBottom) && (
+          <button class="to-mention" onClick={() => report(showNextMention(conversation))}>
+            <AtSign />
+            {t("Next mention")}
+          </button>
+        )}
       </div>
       {!view.isAtBottom && timeline.isLoaded && (
         <button

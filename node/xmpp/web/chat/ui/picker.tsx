@@ -3,13 +3,17 @@
 import { X } from "lucide-preact";
 import { useState } from "preact/hooks";
 import { t } from "../i18n";
+import { matches } from "../model/mentions";
 import { me } from "../state/client";
+import { conversations } from "../state/conversation";
+import { listed } from "../state/inbox";
 import { nameOf } from "../state/people";
-import { Avatar } from "./avatar";
-import { PersonLines, usePeople } from "./finder";
+import { Avatar, RoomAvatar } from "./avatar";
+import { PersonLines, RoomLines, usePeople } from "./finder";
 import { isComposing, useOptions } from "./widgets";
 
-const SHOWN_MAX = 4;
+const isRoom = (jid: string) => conversations.get(jid)?.kind === "room";
+const titleOf = (jid: string) => (isRoom(jid) ? conversations.get(jid)!.title : nameOf(jid));
 
 export function pickedIn(data: FormData): string[] {
   return data.getAll("people") as string[];
@@ -19,15 +23,24 @@ export function Picker({
   label,
   initial = [],
   isRequired,
+  hasRooms,
 }: {
   label: string;
   initial?: string[];
   isRequired?: boolean;
+  /** It also offers the user's rooms. */
+  hasRooms?: boolean;
 }) {
   const [chosen, setChosen] = useState(initial);
   const [typed, setTyped] = useState("");
-  const { jids, problem, isLoading } = usePeople(typed);
-  const offered = jids.filter((jid) => jid !== me && !chosen.includes(jid)).slice(0, SHOWN_MAX);
+  const { jids, hasMore, problem, isLoading } = usePeople(typed);
+  const rooms =
+    hasRooms && typed.trim()
+      ? listed().filter(({ room, title }) => room && matches(title, typed))
+      : [];
+  const offered = [...rooms.map(({ jid }) => jid), ...jids].filter(
+    (jid) => jid !== me && !chosen.includes(jid),
+  );
   const { active, onKeyDown, option } = useOptions(typed, offered.length, (index) => {
     setChosen([...chosen, offered[index]!]);
     setTyped("");
@@ -44,12 +57,16 @@ export function Picker({
       <div class="picker">
         {chosen.map((jid) => (
           <span key={jid} class="chip">
-            <Avatar jid={jid} size="small" />
-            {nameOf(jid)}
+            {isRoom(jid) ? (
+              <RoomAvatar jid={jid} size="small" />
+            ) : (
+              <Avatar jid={jid} size="small" />
+            )}
+            {titleOf(jid)}
             <input type="hidden" name="people" value={jid} />
             <button
               type="button"
-              aria-label={t("Remove {0}", nameOf(jid))}
+              aria-label={t("Remove {0}", titleOf(jid))}
               onClick={() => {
                 setChosen(chosen.filter((one) => one !== jid));
                 document.getElementById("picker")!.focus();
@@ -78,12 +95,17 @@ export function Picker({
         <div id="offered" class="options" role="listbox" aria-label={t("Search results")}>
           {offered.map((jid, index) => (
             <div key={jid} class="row" data-jid={jid} {...option("offered", index)}>
-              <PersonLines jid={jid} />
+              {isRoom(jid) ? (
+                <RoomLines room={{ jid, name: titleOf(jid), description: "" }} />
+              ) : (
+                <PersonLines jid={jid} among={offered} />
+              )}
             </div>
           ))}
         </div>
       )}
       <small role="status">
+        {hasMore && t("More people match. Add a department or a job title.")}
         {typed.trim() && !isOpen && !isLoading && (problem || t("Nothing was found."))}
       </small>
     </div>

@@ -17,8 +17,8 @@ import { attribute, child, children, isTrue, textOf } from "../connection/xml";
 import { t } from "../i18n";
 import { me, quietly, report } from "../state/client";
 import { type Conversation, conversations } from "../state/conversation";
-import { createRoom, leaveRoom, openRoom, saveBookmark } from "../state/membership";
-import { nameOf } from "../state/people";
+import { createRoom, leaveRoom, openRoom, saveBookmark, whyStaying } from "../state/membership";
+import { person } from "../state/people";
 import { changeNick, loadInfo, type Room } from "../state/room";
 import {
   configure,
@@ -75,7 +75,9 @@ export function showNewRoom(people: string[] = [], name = ""): void {
   const isGroupChat = people.length > 0;
   const submit = async (value: Values, data: FormData) => {
     const members = pickedIn(data);
-    const names = [me, ...members].map(nameOf);
+    const names = [me, ...members]
+      .map((jid) => person(jid).name || jid)
+      .sort((a, b) => a.localeCompare(b));
     const title =
       value("name") ||
       names.slice(0, NAMES_IN_TITLE).join(", ") +
@@ -369,6 +371,10 @@ export function roomMenu(conversation: Conversation): MenuItems {
   const leaveText = room.info?.features.has("muc_membersonly")
     ? t("To return to {0}, somebody must add you again.", title)
     : t("You can join {0} again at any time.", title);
+  const ownerText =
+    conversation.affiliation === "owner"
+      ? t("If you are its only owner, its earliest admin or member takes over.")
+      : "";
   return [
     mayInvite(room) && {
       label: t("Add people"),
@@ -388,14 +394,17 @@ export function roomMenu(conversation: Conversation): MenuItems {
       },
     isOwner && { label: t("Room settings"), icon: Settings, action: settings },
     "-",
-    isListed &&
-      !isTeam && {
-        label: t("Leave the room"),
-        icon: LogOut,
-        isDanger: true,
-        action: () =>
-          confirm(t("Leave the room"), leaveText, t("Leave"), () => leaveRoom(conversation)),
-      },
+    isListed && {
+      label: t("Leave the room"),
+      icon: LogOut,
+      isDanger: true,
+      action: () =>
+        isTeam
+          ? toast(whyStaying(conversation))
+          : confirm(t("Leave the room"), `${leaveText} ${ownerText}`, t("Leave"), () =>
+              leaveRoom(conversation),
+            ),
+    },
     isOwner && {
       label: t("Delete the room"),
       icon: Trash2,

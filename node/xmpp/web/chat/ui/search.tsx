@@ -1,30 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
-// The panel that searches the archive on the server. A result opens its context.
-import { Search, SearchX } from "lucide-preact";
-import { useRef, useState } from "preact/hooks";
+// The search panel, and the results of any search. A result opens its context.
+import { AtSign, Search as SearchIcon, SearchX } from "lucide-preact";
+import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import { locale, t } from "../i18n";
 import { fullTime } from "../model/format";
 import { ME } from "../model/item";
 import { escapePattern } from "../model/styling";
-import { type Found, type Search as Query, searchPage } from "../state/archive";
-import { explain, me } from "../state/client";
+import { me, sessionNumber } from "../state/client";
 import { authorName, type Conversation, conversationOf } from "../state/conversation";
+import { listed } from "../state/inbox";
+import { type Found, type Query, Search } from "../state/search";
 import { openConversation, showPanel } from "../state/view";
 import { Avatar } from "./avatar";
 import { Empty, isComposing, Loading, moveFocus, Problem } from "./widgets";
 
 const LEAD = 40; // characters before the first match
 
-interface Results {
-  query?: Query;
-  found: Found[];
-  before?: string;
-  problem?: string;
-  isLoading?: boolean;
-}
-
 /** It outlasts the panel while a result leads to another chat. */
-let kept: { jid: string; results: Results } | undefined;
+let kept: { jid: string; search: Search } | undefined;
 
 /** A corrected message is listed once, with its newest text that matches. */
 function distinct(found: Found[]): Found[] {
@@ -63,6 +56,9 @@ function Result({
   open: () => void;
 }) {
   const name = authorName(item);
+  const { title, room, counter } = conversationOf(address);
+  const { mentions, readIndex } = counter.summary;
+  const isNew = query.isForMentions && mentions > 0 && parseInt(item.stanzaId!) > readIndex;
   return (
     <li>
       <button class="row" onClick={open}>
@@ -70,17 +66,25 @@ function Result({
         <span class="lines">
           <strong>
             {name}
-            {!query.address && item.author === ME && ` → ${conversationOf(address).title}`}
+            {!query.conversation && (room || item.author === ME) && ` → ${title}`}
           </strong>
           <small>
             {fullTime(item.time, locale())}{" "}
             {(item.kind === "correction" || corrected) && t("(edited)")}
           </small>
           <Excerpt
-            text={(corrected ?? item.body) || (item.file?.name ?? "")}
-            words={query.words}
+            text={
+              [item.subject, corrected ?? item.body].filter(Boolean).join(": ") ||
+              (item.file?.name ?? "")
+            }
+            words={query.words ?? ""}
           />
         </span>
+        {isNew && (
+          <span class="badge mentions" role="img" aria-label={t("Unread")}>
+            @
+          </span>
+        )}
       </button>
     </li>
   );
@@ -97,33 +101,75 @@ function senders({ room, jid, kind, title }: Conversation): [address: string, na
   return [...new Map([...absent, ...others])].sort((a, b) => a[1].localeCompare(b[1]));
 }
 
-export function SearchPanel({ conversation }: { conversation: Conversation }) {
-  const [results, setResults] = useState<Results>(() =>
-    kept?.jid === conversation.jid ? kept.results : { found: [] },
-  );
-  const turn = useRef(0);
-  const form = useRef<HTMLFormElement>(null);
-  const { query, found, before, problem = "", isLoading } = results;
-  /** The server answers after a second at the latest, so a long archive takes several requests. */
-  const more = async (next: Results & { query: Query }) => {
-    const own = ++turn.current;
-    const count = next.found.length;
-    setResults({ ...next, isLoading: true });
-    try {
-      do {
-        const page = await searchPage(next.query, next.before ?? "");
-        if (own !== turn.current) return;
-        next = {
-          query: next.query,
-          found: [...next.found, ...page.found],
-          before: page.before,
-        };
-      } while (next.before && next.found.length === count);
-      setResults(next);
-    } catch (error) {
-      if (own === turn.current) setResults({ ...next, problem: explain(error) });
-    }
+export function Results({
+  id,
+  search,
+  opening,
+}: {
+  id: string;
+  search: Search;
+  opening?: (found: Found) => void;
+}) {
+  const { query, found, problems, isLoading, isDone } = search;
+  useLayoutEffect(() => {
+    if (found.length === 0 || isLoading) void search.more();
+    return () => search.pause();
+  }, [search]);
+  const open = (one: Found) => {
+    opening?.(one);
+    openConversation(one.address, one.item);
   };
+  const nothing = query.isForMentions ? (
+    <Empty icon={AtSign} title={t("Nobody has mentioned you in the last 30 days.")} />
+  ) : (
+    <Empty icon={SearchX} title={t("No message was found.")} />
+  );
+  return (
+    <>
+      <ul id={id} class="results" onKeyDown={(event) => moveFocus(event, ".row")}>
+        {distinct(found).map((one) => (
+          <Result
+            key={`${one.address.jid} ${one.item.stanzaId}`}
+            found={one}
+            query={query}
+            open={() => open(one)}
+          />
+        ))}
+      </ul>
+      <Problem
+        text={
+          problems.length > 0 ? `${t("Not everything could be searched.")} ${problems[0]}` : ""
+        }
+      />
+      <div role="status">
+        {isLoading ? <Loading /> : isDone && found.length + problems.length === 0 && nothing}
+      </div>
+      {!isDone && !isLoading && found.length > 0 && (
+        <button class="button more" onClick={() => void search.more()}>
+          {t("Older messages")}
+        </button>
+      )}
+    </>
+  );
+}
+
+/** It searches again when a mention arrives, or the rooms change. */
+export function Mentions() {
+  const rooms = listed().filter(({ room }) => room);
+  const arrivals = rooms.reduce((sum, one) => sum + one.mentionArrivals, 0);
+  const search = useMemo(
+    () => new Search({ isForMentions: true }),
+    [arrivals, rooms.length, sessionNumber],
+  );
+  return <Results id="mention-list" search={search} />;
+}
+
+export function SearchPanel({ conversation }: { conversation: Conversation }) {
+  const [search, setSearch] = useState(
+    kept?.jid === conversation.jid ? kept.search : undefined,
+  );
+  const form = useRef<HTMLFormElement>(null);
+  const query = search?.query;
   const submit = (event: Event) => {
     const data = new FormData(form.current!);
     const [words = "", sender = ""] = ["words", "sender"].map((name) =>
@@ -131,14 +177,16 @@ export function SearchPanel({ conversation }: { conversation: Conversation }) {
     );
     event.preventDefault();
     if (words || sender)
-      void more({
-        query: { words, sender, address: data.get("scope") ? undefined : conversation },
-        found: [],
-      });
+      setSearch(
+        new Search({
+          words,
+          sender,
+          conversation: data.get("scope") ? undefined : conversation,
+        }),
+      );
   };
-  const open = ({ address, item }: Found) => {
-    kept = { jid: address.jid, results };
-    openConversation(address, item);
+  const opening = ({ address }: Found) => {
+    kept = { jid: address.jid, search: search! };
     if (!document.querySelector<HTMLElement>("#messages")?.offsetParent) showPanel(undefined); // it covers the messages
   };
   return (
@@ -152,7 +200,7 @@ export function SearchPanel({ conversation }: { conversation: Conversation }) {
         }
       >
         <div class="search-box">
-          <Search />
+          <SearchIcon />
           <input
             name="words"
             type="search"
@@ -172,39 +220,15 @@ export function SearchPanel({ conversation }: { conversation: Conversation }) {
             </option>
           ))}
         </select>
-        {!conversation.room && (
-          <select name="scope" aria-label={t("Where")} onChange={submit}>
-            <option value="">{t("In this chat")}</option>
-            <option value="all" selected={query && !query.address ? true : undefined}>
-              {t("In all my chats")}
-            </option>
-          </select>
-        )}
+        <select name="scope" aria-label={t("Where")} onChange={submit}>
+          <option value="">{conversation.room ? t("In this room") : t("In this chat")}</option>
+          <option value="all" {...{ defaultSelected: query && !query.conversation }}>
+            {t("Everywhere")}
+          </option>
+        </select>
       </form>
       <div class="scroller">
-        <ul id="results" onKeyDown={(event) => moveFocus(event, ".row")}>
-          {distinct(found).map((one) => (
-            <Result key={one.item.stanzaId} found={one} query={query!} open={() => open(one)} />
-          ))}
-        </ul>
-        <Problem text={problem} />
-        <div role="status">
-          {isLoading ? (
-            <Loading />
-          ) : (
-            query &&
-            found.length === 0 &&
-            !problem && <Empty icon={SearchX} title={t("No message was found.")} />
-          )}
-        </div>
-        {before && !isLoading && (
-          <button
-            class="button more"
-            onClick={() => void more({ query: query!, found, before })}
-          >
-            {t("Older messages")}
-          </button>
-        )}
+        {search && <Results id="results" search={search} opening={opening} />}
       </div>
     </>
   );

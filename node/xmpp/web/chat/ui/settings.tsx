@@ -5,6 +5,7 @@ import { Refused } from "../connection/account";
 import { type Language, language, t } from "../i18n";
 import { playSound } from "../state/alerts";
 import { me, report, stream } from "../state/client";
+import { askIdlePermission, idlePermission } from "../state/idle";
 import { nameOf, person, savePhoto, saveProfile } from "../state/people";
 import { type Preferences, preferences, setPreferences } from "../state/preferences";
 import { blocked, setBlocked } from "../state/roster";
@@ -194,12 +195,44 @@ function Notifications() {
   );
 }
 
+function AutomaticAway() {
+  return (
+    <section>
+      <h3 class="caption">{t("Status")}</h3>
+      <Choice
+        label={t("Away when I am idle for")}
+        value={String(preferences.awayMinutes)}
+        choose={(next) => setPreferences({ awayMinutes: Number(next) })}
+        options={[5, 15, 30, 60, 0].map((one) => [
+          String(one),
+          one ? t("{0} minutes", one) : t("Never"),
+        ])}
+      />
+      <div class="setting">
+        <small>
+          {idlePermission === "granted"
+            ? t("Input in any program counts, and a locked screen is Away at once.")
+            : t(
+                "Only input in this chat counts, unless the browser reports the whole computer's.",
+              )}
+        </small>
+        {idlePermission === "prompt" && (
+          <button class="button small" onClick={askIdlePermission}>
+            {t("Allow")}
+          </button>
+        )}
+      </div>
+    </section>
+  );
+}
+
 function Settings() {
   return (
     <Dialog title={t("Settings")}>
       <div class="dialog-body settings">
         <Account />
         <Notifications />
+        <AutomaticAway />
         <section>
           <h3 class="caption">{t("Appearance")}</h3>
           <Choice<Preferences["theme"]>

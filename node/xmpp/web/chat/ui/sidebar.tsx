@@ -3,13 +3,15 @@
 import {
   BellOff,
   BellRing,
+  BookUser,
+  Clock,
   Compass,
   LogOut,
   MessageSquarePlus,
   MessagesSquare,
-  Pencil,
   Settings,
   SquarePen,
+  Star,
   UserPlus,
   Users,
   X,
@@ -18,46 +20,34 @@ import { useState } from "preact/hooks";
 import { locale, t } from "../i18n";
 import { shortTime } from "../model/format";
 import { ME } from "../model/item";
-import { bare } from "../model/jid";
 import { summarize } from "../state/alerts";
 import { me, report, stream } from "../state/client";
 import { authorName, type Conversation } from "../state/conversation";
+import { askIdlePermission, idlePermission } from "../state/idle";
 import { list, listed, loadList, loadNextPage, unreadTotal } from "../state/inbox";
-import { declineInvitation, invitations, openRoom } from "../state/membership";
+import { declineInvitation, describeInvitation, openRoom } from "../state/membership";
 import { unsent } from "../state/outbox";
 import { nameOf } from "../state/people";
 import { preferences, setPreferences } from "../state/preferences";
-import { describe, showName, type State, stateOf } from "../state/presence";
+import { describe, type State, stateOf } from "../state/presence";
 import { answerRequest, requests } from "../state/roster";
 import { logOut } from "../state/session";
 import { openConversation, view } from "../state/view";
-import { Avatar, ConversationAvatar, Dot, RoomAvatar } from "./avatar";
-import { showAddContact } from "./contact_dialogs";
+import { Avatar, ConversationAvatar, RoomAvatar } from "./avatar";
+import { showAddContact, showDirectoryGroups } from "./contact_dialogs";
 import { Contacts } from "./contacts";
 import { conversationMenu } from "./conversation";
 import { Finder, focusFinder } from "./finder";
-import { confirm, Field, FormDialog, show, showMenu } from "./layers";
+import { confirm, showMenu } from "./layers";
 import { showBrowseRooms, showNewRoom } from "./room_dialogs";
+import { Mentions } from "./search";
 import { showSettings } from "./settings";
+import { statusItems } from "./status";
 import { Empty, IconButton, ListEnd, Loading, moveFocus, Problem } from "./widgets";
 
 const ROWS = 30; // are rendered at first, and as many more when the user scrolls
 
 function showOwnMenu(anchor: HTMLElement): void {
-  const statusDialog = () => (
-    <FormDialog
-      title={t("Status message")}
-      verb={t("Save")}
-      submit={(value) => setPreferences({ status: value("status") })}
-    >
-      <Field
-        label={t("What your contacts see")}
-        name="status"
-        value={preferences.status}
-        maxLength={100}
-      />
-    </FormDialog>
-  );
   const leave = () =>
     unsent().length > 0
       ? confirm(
@@ -68,12 +58,7 @@ function showOwnMenu(anchor: HTMLElement): void {
         )
       : void logOut();
   showMenu(anchor, t("Status and settings"), [
-    ...(["online", "away", "dnd"] as const).map((one) => ({
-      label: showName(one),
-      icon: () => <Dot state={{ show: one, status: "" }} />,
-      action: () => setPreferences({ show: one }),
-    })),
-    { label: t("Status message"), icon: Pencil, action: () => show(statusDialog) },
+    ...statusItems(),
     "-",
     { label: t("Settings"), icon: Settings, action: showSettings },
     { label: t("Log out"), icon: LogOut, action: leave },
@@ -88,6 +73,7 @@ function Head() {
       { label: t("Create a room"), icon: Users, action: () => showNewRoom() },
       { label: t("Browse rooms"), icon: Compass, action: showBrowseRooms },
       { label: t("Add a contact"), icon: UserPlus, action: () => showAddContact() },
+      { label: t("Add a directory group"), icon: BookUser, action: showDirectoryGroups },
     ]);
   return (
     <div class="sidebar-head">
@@ -141,6 +127,8 @@ function Row({ conversation, isTabStop }: { conversation: Conversation; isTabSto
     jid,
     title,
     isMuted,
+    isMarked,
+    isFavourite,
     counter: {
       summary: { unread, mentions, time },
     },
@@ -152,7 +140,7 @@ function Row({ conversation, isTabStop }: { conversation: Conversation; isTabSto
   return (
     <li>
       <button
-        class={`row ${unread > 0 && !isMuted ? "is-unread" : ""}`}
+        class={`row ${isMarked || (unread > 0 && !isMuted) ? "is-unread" : ""}`}
         data-jid={jid}
         tabIndex={isTabStop ? 0 : -1}
         aria-current={view.open === conversation}
@@ -163,6 +151,7 @@ function Row({ conversation, isTabStop }: { conversation: Conversation; isTabSto
         <span class="lines">
           <span class="line">
             <strong>{title}</strong>
+            {isFavourite && <Star class="favourite" aria-label={t("Favourite")} role="img" />}
             {isMuted && <BellOff aria-label={t("Muted")} role="img" />}
             {time > 0 && <time>{shortTime(time, Date.now(), locale())}</time>}
           </span>
@@ -177,6 +166,9 @@ function Row({ conversation, isTabStop }: { conversation: Conversation; isTabSto
               >
                 @
               </span>
+            )}
+            {isMarked && unread === 0 && (
+              <span class="badge marked" role="img" aria-label={t("Unread")} />
             )}
             {unread > 0 && (
               <span
@@ -221,20 +213,15 @@ function Requests() {
           </span>
         </div>
       ))}
-      {[...invitations].slice(0, 3).map(([jid, { name, inviter, password }]) => (
-        <div key={jid} class="request">
-          <RoomAvatar jid={jid} />
+      {preferences.invitations.slice(0, 3).map((one) => (
+        <div key={one.jid} class="request">
+          <RoomAvatar jid={one.jid} />
           <span>
-            <strong>{name}</strong>
-            <small>
-              {t(
-                "{0} invites you to this room.",
-                bare(inviter) === jid ? inviter.slice(jid.length + 1) : nameOf(bare(inviter)),
-              )}
-            </small>
+            <strong>{one.name}</strong>
+            <small>{describeInvitation(one)}</small>
             {answers(
-              () => report(openRoom(jid, password)),
-              () => declineInvitation(jid),
+              () => report(openRoom(one.jid, one.password)),
+              () => declineInvitation(one),
               t("Join"),
             )}
           </span>
@@ -279,10 +266,28 @@ function Conversations() {
   );
 }
 
+function IdleOffer() {
+  if (idlePermission !== "prompt" || preferences.isIdleOfferDeclined) return null;
+  return (
+    <p class="offer">
+      <Clock />
+      <button class="link" onClick={askIdlePermission}>
+        {t("Let my status follow this computer")}
+      </button>
+      <IconButton
+        icon={X}
+        label={t("No, thanks")}
+        onClick={() => setPreferences({ isIdleOfferDeclined: true })}
+      />
+    </p>
+  );
+}
+
 /** Browsers ask for this permission only after a click. */
 function NotificationOffer() {
   const [, update] = useState(0);
-  if (window.Notification?.permission !== "default" || preferences.isOfferDeclined) return null;
+  if (window.Notification?.permission !== "default" || preferences.isOfferDeclined)
+    return <IdleOffer />;
   return (
     <p class="offer">
       <BellRing />
@@ -302,7 +307,13 @@ function NotificationOffer() {
 }
 
 export function Sidebar() {
-  const [isContacts, setContacts] = useState(false);
+  const [tab, setTab] = useState<"chats" | "contacts" | "mentions">("chats");
+  const tabOf = (one: typeof tab) => ({
+    id: `tab-${one}`,
+    "aria-pressed": tab === one,
+    onClick: () => setTab(one),
+  });
+  const mentions = listed().reduce((sum, { counter }) => sum + counter.summary.mentions, 0);
   const total = unreadTotal();
   return (
     <nav id="sidebar" aria-label={t("Chats and contacts")}>
@@ -310,7 +321,7 @@ export function Sidebar() {
       <Head />
       <Finder>
         <div class="tabs">
-          <button id="tab-chats" aria-pressed={!isContacts} onClick={() => setContacts(false)}>
+          <button {...tabOf("chats")}>
             {t("Chats")}
             {total > 0 && (
               <span class="badge" role="img" aria-label={t("Unread: {0}", total)}>
@@ -318,13 +329,21 @@ export function Sidebar() {
               </span>
             )}
           </button>
-          <button id="tab-contacts" aria-pressed={isContacts} onClick={() => setContacts(true)}>
-            {t("Contacts")}
+          <button {...tabOf("contacts")}>{t("Contacts")}</button>
+          <button {...tabOf("mentions")}>
+            {t("Mentions")}
+            {mentions > 0 && (
+              <span
+                class="badge marked mentions"
+                role="img"
+                aria-label={t("Unread: {0}", mentions)}
+              />
+            )}
           </button>
         </div>
-        <div class="scroller" key={isContacts}>
+        <div class="scroller" key={tab}>
           <Requests />
-          {isContacts ? <Contacts /> : <Conversations />}
+          {{ chats: <Conversations />, contacts: <Contacts />, mentions: <Mentions /> }[tab]}
         </div>
       </Finder>
       <NotificationOffer />

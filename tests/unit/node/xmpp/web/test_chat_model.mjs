@@ -8,6 +8,7 @@ import * as format from "../../../../../node/xmpp/web/chat/model/format";
 import { ME } from "../../../../../node/xmpp/web/chat/model/item";
 import { isAddress, slug } from "../../../../../node/xmpp/web/chat/model/jid";
 import { findKeywords, findMentions, matches, typedMention } from "../../../../../node/xmpp/web/chat/model/mentions";
+import { Merge } from "../../../../../node/xmpp/web/chat/model/merge";
 import { blocksOf, plain } from "../../../../../node/xmpp/web/chat/model/styling";
 import { Timeline } from "../../../../../node/xmpp/web/chat/model/timeline";
 
@@ -131,31 +132,33 @@ test("a timeline shows an unbroken range of the archive, each message once", () 
 /** The server's entry. */
 function snapshotOf(archive, position) {
   const read = Math.max(position, archive.findLastIndex(({ author }) => author === ME) + 1);
-  const messages = fold(archive, false, true);
+  const messages = fold(archive, true, true);
   const unread = messages.filter(({ kind, stanzaId }) => kind === "text" && stanzaId > read);
-  return { id: `${archive.length}`, displayed: `${position}`, unread: unread.length, mentions: unread.filter(({ mentions }) => mentions).length, time: 0, last: messages.at(-1) };
+  return { id: `${archive.length}`, displayed: `${position}`, unread: unread.length, firstUnreadId: unread[0]?.stanzaId, mentions: unread.filter(({ mentions }) => mentions).length, time: 0, last: messages.at(-1) };
 }
 
 test("the counts are the server's, unless the page knows that it must ask", () => {
   for (let seed = 1; seed <= SEEDS; seed++) {
-    const [random, archive, counter] = [generator(seed), [item(1)], new Counter(false, ({ mentions }) => mentions !== undefined)];
+    const [random, archive, counter] = [generator(seed), [item(1)], new Counter(true)];
     let position = 0;
     let inFlight = snapshotOf(archive, position);
     const arrive = (make, ...values) => counter.add(archive[archive.push(make(archive.length + 1, ...values)) - 1]);
     for (let step = 0; step < 40; step++) {
       const old = archive[random(archive.length)];
       [
-        () => arrive(item),
-        () => arrive(item, { mentions: [] }),
+        () => arrive(item, { isMention: false }),
+        () => arrive(item, { mentions: [], isMention: random(2) ? true : undefined }), // the server has decided, or not yet
         () => random(3) === 0 && arrive(item, { author: ME }),
-        () => old.kind === "text" && arrive(retract, old.id, { author: old.author }),
-        () => arrive(item, { kind: "reactions", target: old.id }),
+        () => old.kind === "text" && arrive(retract, old.stanzaId, { author: old.author }),
+        () => arrive(item, { kind: "reactions", target: old.stanzaId }),
         () => counter.add(old),
         () => counter.read(old.stanzaId) && (position = Number(old.stanzaId)),
         () => (counter.setSnapshot(inFlight), (inFlight = snapshotOf(archive, position))), // an answer that is already old
       ][random(8)]();
       const wanted = snapshotOf(archive, position);
       if (counter.summary.isInDoubt) counter.setSnapshot((inFlight = wanted));
+      const messages = fold(archive, true, true);
+      assert.equal(messages[counter.findUnread(messages)]?.stanzaId, wanted.firstUnreadId, `seed ${seed}, step ${step}`);
       const { unread, mentions, last, isInDoubt } = counter.summary;
       assert.deepEqual([unread, mentions, shown([last]), isInDoubt], [wanted.unread, wanted.mentions, shown([wanted.last]), false], `seed ${seed}, step ${step}`);
     }
@@ -163,7 +166,7 @@ test("the counts are the server's, unless the page knows that it must ask", () =
 });
 
 test("a message that is not archived counts until it is read, and once if it is archived later", () => {
-  const counter = new Counter(false, () => false);
+  const counter = new Counter(false);
   counter.setSnapshot({ unread: 0, mentions: 0, time: 0 });
   counter.add(item(1, { stanzaId: undefined }));
   assert.equal(counter.summary.unread, 1);
@@ -171,6 +174,39 @@ test("a message that is not archived counts until it is read, and once if it is 
   counter.add(item(2, { stanzaId: undefined }));
   counter.setSnapshot({ id: "2", unread: 1, mentions: 0, time: 0, last: item(2) });
   assert.equal(counter.summary.unread, 1);
+});
+
+/** The search of an archive whose messages are these times, newest first. Multiples of three match. */
+function sourceOf(times, counts) {
+  return {
+    reached: times[0] ?? Infinity,
+    async step() {
+      const part = times.splice(0, 5);
+      counts.scanned += part.length;
+      return { found: part.filter((time) => time % 3 === 0), reached: times.length > 0 ? part.at(-1) : -Infinity };
+    },
+  };
+}
+
+test("merged searches give every result once, newest first", async () => {
+  for (let seed = 1; seed <= SEEDS; seed++) {
+    const [random, newestFirst, found] = [generator(seed), (a, b) => b - a, []];
+    const archives = Array.from({ length: random(9) }, () => Array.from({ length: random(30) }, () => random(200)).sort(newestFirst));
+    const merge = new Merge(archives.map((times) => sourceOf([...times], {})), (time) => time);
+    while (!merge.isDone) found.push(...(await merge.next(1 + random(6))));
+    assert.deepEqual(found, archives.flat().filter((time) => time % 3 === 0).sort(newestFirst), `seed ${seed}`);
+  }
+});
+
+test("a recent result costs the same with ten times the history", async () => {
+  const cost = async (length) => {
+    const counts = { scanned: 0 };
+    const archives = Array.from({ length: 9 }, () => Array.from({ length }, (_, n) => 30_001 - 3 * n));
+    const merge = new Merge([...archives, [29_970]].map((times) => sourceOf(times, counts)), (time) => time);
+    while ((await merge.next(30)).length === 0);
+    return counts.scanned;
+  };
+  assert.equal(await cost(1000), await cost(100));
 });
 
 const markup = (parts) => parts.map((part) =>
@@ -202,6 +238,17 @@ test("styling keeps every character of every short body", () => {
     for (const next of depth ? ["*", "_", "`", "```", ">", " ", "\n", "a", "http://a"] : []) extend(body + next, depth - 1);
   };
   extend("", 5);
+});
+
+test("styling keeps every character of random bodies, with any mentions", () => {
+  const textOf = (part) => part.spans?.map(textOf).join("") ?? part.text;
+  const pieces = [..."*_~`> \n\t@.()[]\\$-a한😀", "```", "https://", "\r", "\u2028", "\u202e"];
+  for (let seed = 1; seed <= 20 * SEEDS; seed++) {
+    const random = generator(seed);
+    const parts = Array.from({ length: random(60) }, () => (random(9) ? pieces[random(pieces.length)] : String.fromCodePoint(random(0x110000))));
+    const mentions = Array.from({ length: random(3) }, () => ({ jid: "a", text: parts.slice(random(60)).slice(0, random(5)).join("") }));
+    assert.equal(blocksOf(parts.join(""), mentions, random(5) === 0).map(textOf).join("\n"), parts.join(""), `seed ${seed}`);
+  }
 });
 
 const PEOPLE = ["Anna", "Anna Adler", "김민준"].map((name, jid) => ({ jid, name }));
