@@ -79,6 +79,10 @@ def presence_is_read_for_one_user_or_many():
         (f"alice@{DOMAIN}", "away", "Lunch"), ("nobody", "not-found", ""),
         (f"dave@{DOMAIN}", "offline", "")], answer)
     expect(ctl_json(node(), "presence", "show", *names) == answer)
+    alice.send("<presence><show>dnd</show></presence>")
+    wait_for("alice's new state", lambda: state_of("alice") == "dnd", 60)
+    set_invisible(alice)
+    expect(state_of("alice") == "offline")
     alice.leave()
 
 

@@ -362,6 +362,10 @@ static void hub_link_detach_run(struct hub_link_call *call)
     hashmap_done(&link->watched);
     hub_contact_stop_all(link);
     hashmap_done(&link->observed);
+    void *state = NULL;
+    for (size_t at = 0; hashmap_next(&link->states, &at, NULL, &state);)
+        presence_state_unref(state);
+    hashmap_done(&link->states);
     hashmap_done(&link->changed);
     wheel_cancel(loop_wheel(link->worker->loop), &link->report);
     hashmap_done(&link->receivers);

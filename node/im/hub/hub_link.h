@@ -33,6 +33,7 @@ struct hub_link {
     struct hashmap receivers;    /* id to struct hub_receiver_session */
     struct hashmap changed;      /* set of bare JIDs; see hub_read_changed() */
     struct wheel_timer report;   /* of those */
+    struct hashmap states;       /* online user to public state, from a read until it changes */
     size_t call_count;           /* running calls; the link outlives them */
     bool is_observing, wants_states;
 };

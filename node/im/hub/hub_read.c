@@ -24,12 +24,25 @@ struct hub_read_call {
     } rows[];
 };
 
+/* Composing parses the XML of each session's presence, so the result is kept. */
+static struct presence_state *hub_read_state(struct hub_link *link, struct span user)
+{
+    struct presence_state *state = hashmap_find(&link->states, user);
+
+    if (state)
+        return presence_state_ref(state);
+    state = presentity_public_state(link->worker, user);
+    if (state)
+        (void)hashmap_set(&link->states, user, presence_state_ref(state));
+    return state;
+}
+
 static void hub_read_run(struct hub_link_call *call)
 {
     struct hub_read_call *c = CONTAINER_OF(call, struct hub_read_call, call);
     const char *user = c->users.data;
     for (size_t i = 0; i < c->count; i++, user += strlen(user) + 1)
-        c->rows[i].state = presentity_public_state(call->link->worker, span_text(user));
+        c->rows[i].state = hub_read_state(call->link, span_text(user));
     hub_link_return(call);
 }
 
@@ -114,6 +127,7 @@ static void hub_read_report(struct wheel_timer *timer, void *arg)
 void hub_read_changed(struct im_worker *w, struct span user)
 {
     SLIST_EACH (link, &w->hubs, entry) {
+        presence_state_unref(hashmap_remove(&link->states, user));
         if (!link->wants_states || w->is_closing || w != im_worker_of(w->im, user))
             continue;
         (void)hashmap_set(&link->changed, user, link);
