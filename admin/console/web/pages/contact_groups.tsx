@@ -30,7 +30,7 @@ export function ContactGroups() {
             text={t("The team's users see each other in a contact group that follows the team.")}
             ask={{
               team: { "x-required": true },
-              isOpen: { title: t("Open to all users") },
+              isOpen: { type: "boolean", title: t("Open to all users") },
             }}
           />
         </>
