@@ -413,29 +413,6 @@ static bool room_take_options(struct rpc_call *call, Store__RoomChange *change,
     return true;
 }
 
-/* Without `fields`, proto3 cannot tell false from absent, so false does not override a default.
- */
-static void room_note_switches(struct rpc_call *call, const Admin__RoomOptions *given,
-                               Store__RoomConfig *config)
-{
-    CLEANUP(strbuf_done) struct strbuf text = {0};
-    const ProtobufCMessageDescriptor *type = given->base.descriptor;
-    Store__RoomRow row = STORE__ROOM_ROW__INIT;
-
-    row.config = config;
-    const Admin__RoomOptions *stored = room_options_of(&row, &call->arena);
-    for (unsigned i = 0; i < type->n_fields; i++) {
-        const char *name = type->fields[i].name;
-        if (type->fields[i].type == PROTOBUF_C_TYPE_BOOL && strcmp(name, "persistent") != 0 &&
-            !object_value_equal(given, stored, name))
-            strbuf_printf(&text, "%s%s", text.size ? ", " : "", name);
-    }
-    if (text.size == 0)
-        return;
-    strbuf_add_text(&text, ": true by default, because `fields` is empty");
-    call->warning = arena_text(&call->arena, strbuf_span(&text));
-}
-
 static void admin_room_create(struct rpc_call *call, const Admin__CreateRoomRequest *request)
 {
     uint8_t secret[APPLY_ROOM_SECRET_SIZE];
@@ -467,7 +444,7 @@ static void admin_room_create(struct rpc_call *call, const Admin__CreateRoomRequ
     if (!request->options || !request->options->subject[0])
         change.subject = NULL;
     if (request->options && request->n_fields == 0)
-        room_note_switches(call, request->options, &config);
+        call->warning = room_options_warning(request->options, &config, &call->arena);
     entropy_fill(secret, sizeof(secret));
     owner.affiliation = STORE__ROOM_AFFILIATION__AFFILIATION_OWNER;
     change.steps = steps;

@@ -23,3 +23,8 @@ bool room_options_take(const Admin__RoomOptions *options, char *const *fields, s
 /* A stored message's content: one element with this text. */
 ProtobufCBinaryData room_options_element(const char *name, const char *text,
                                          struct arena *arena);
+
+/* Without `fields`, proto3 cannot tell false from absent, so false does not override a default.
+ * Names the options of a new room to which that has happened; NULL if there are none. */
+const char *room_options_warning(const Admin__RoomOptions *given, Store__RoomConfig *config,
+                                 struct arena *arena);

@@ -33,7 +33,6 @@
 #include "replication/read/read_node.h"
 #include "replication/read/read_peer.h"
 #include "replication/read/read_removal.h"
-#include "replication/replica.h"
 
 /* ---- Reading -------------------------------------------------------------------------- */
 
@@ -41,7 +40,7 @@
 static Admin__User *user_make(struct rpc_call *call, struct span name,
                               const Store__UserRow *row, struct directory_login_policy policy)
 {
-    const struct statedb_view *view = replica_view(services_context_of(call)->replica);
+    const struct statedb_view *view = services_context_view(call);
     struct arena *arena = &call->arena;
     Admin__User *user = arena_zeroed(arena, sizeof(*user));
     Admin__EndUser *entry = NULL;
@@ -74,7 +73,7 @@ static Admin__User *user_make(struct rpc_call *call, struct span name,
 
 Admin__User *directory_user_rpc_read(struct rpc_call *call, const char *name)
 {
-    const struct statedb_view *view = replica_view(services_context_of(call)->replica);
+    const struct statedb_view *view = services_context_view(call);
     READ_OWNED Store__UserRow *row = NULL;
     const int found = read_user(view, span_text(name), &row);
     if (found != 1) {
@@ -112,7 +111,7 @@ static void directory_user_rpc_get(struct rpc_call *call, const Admin__GetUserRe
 
 static void user_page_found(struct rpc_call *call, const struct directory_search_rpc_page *page)
 {
-    const struct statedb_view *view = replica_view(services_context_of(call)->replica);
+    const struct statedb_view *view = services_context_view(call);
     const struct directory_login_policy policy = directory_login_policy(view);
     Admin__ListUsersResponse answer = ADMIN__LIST_USERS_RESPONSE__INIT;
 
@@ -146,8 +145,7 @@ static const char *user_within_role(struct rpc_call *call, const char *name)
     READ_OWNED Store__UserRow *row = NULL;
     if (!name)
         return NULL;
-    const int found =
-        read_user(replica_view(services_context_of(call)->replica), span_text(name), &row);
+    const int found = read_user(services_context_view(call), span_text(name), &row);
     if (found == 0 ||
         (found == 1 &&
          rpc_table_includes(call->caller.role, rpc_table_role_parse(span_text(row->role)))))
@@ -171,8 +169,8 @@ static const char *user_to_create(struct rpc_call *call, const char *text)
     struct object_error error;
     if (!services_context_has_directory(call))
         return NULL;
-    const char *name = directory_account_new(replica_view(services_context_of(call)->replica),
-                                             &call->arena, text, &error);
+    const char *name =
+        directory_account_new(services_context_view(call), &call->arena, text, &error);
     if (name)
         rpc_call_note_user(call, name);
     else
@@ -216,7 +214,7 @@ Store__UserPut *directory_user_rpc_row(struct arena *arena, Store__UserPut__Mode
 /* Fails the call if a peer cluster is home to the user. */
 static bool user_fail_if_remote(struct rpc_call *call, const char *user)
 {
-    const struct statedb_view *view = replica_view(services_context_of(call)->replica);
+    const struct statedb_view *view = services_context_view(call);
     const Store__PeerRow *peer =
         read_peer(view, read_peer_home(view, span_text(user)), &call->arena);
     if (peer && read_move_is_sent(view, span_text(user)))
@@ -328,10 +326,9 @@ static void user_derived(int rc, void *arg)
                       password_hash_error(change->password.rc));
         return;
     }
-    const Store__Command *command = STORE_COMMAND(
-        USER_PUT, user_put,
-        directory_user_rpc_row(&call->arena, change->mode, change->name, &change->password));
-    services_propose(call, command, user_password_stored);
+    Store__UserPut *put =
+        directory_user_rpc_row(&call->arena, change->mode, change->name, &change->password);
+    services_propose(call, STORE_COMMAND(USER_PUT, user_put, put), user_password_stored);
 }
 
 static void user_change_begin(struct rpc_call *call, Store__UserPut__Mode mode,
@@ -345,7 +342,7 @@ static void user_change_begin(struct rpc_call *call, Store__UserPut__Mode mode,
     struct cluster_settings settings;
     struct object_error error;
     Admin__EndUser *entry = NULL;
-    const struct statedb_view *view = replica_view(services->replica);
+    const struct statedb_view *view = services_context_view(call);
     directory_password_settings(view, name, &settings);
     (void)directory_user_by_address(view, span_text(name), &call->arena, &entry);
     if ((!entry &&
@@ -359,9 +356,7 @@ static void user_change_begin(struct rpc_call *call, Store__UserPut__Mode mode,
     }
     struct user_change *change = arena_zeroed(&call->arena, sizeof(*change));
     services_propose_expect(call, STORE__PRECONDITION__KIND__USER, name, version);
-    change->mode = mode;
-    change->entry = entry;
-    change->name = name;
+    *change = (struct user_change){.mode = mode, .entry = entry, .name = name};
     /* Borrowed from the request, which lives as long as the call. */
     change->password.password = span_text(password);
     call->user = change;
@@ -389,8 +384,8 @@ static void user_propose(struct rpc_call *call, const char *name, const Store__C
 {
     struct user_change *change = arena_zeroed(&call->arena, sizeof(*change));
     change->name = name;
-    change->was_admin = directory_user_role(replica_view(services_context_of(call)->replica),
-                                            span_text(name)) == RPC_ROLE_ADMIN;
+    change->was_admin =
+        directory_user_role(services_context_view(call), span_text(name)) == RPC_ROLE_ADMIN;
     call->user = change;
     services_propose(call, command, user_changed);
 }
@@ -400,7 +395,7 @@ static void user_propose(struct rpc_call *call, const char *name, const Store__C
 static bool user_keep_disabled(struct rpc_call *call, const char *name)
 {
     CLEANUP(object_batch_done) struct object_batch batch = {0};
-    const struct statedb_view *view = replica_view(services_context_of(call)->replica);
+    const struct statedb_view *view = services_context_view(call);
     Admin__EndUser *former = NULL;
     if (directory_user_by_address(view, span_text(name), &call->arena, &former) != 1 ||
         !former->ldap_missing)
@@ -443,7 +438,7 @@ static void directory_user_rpc_switch(struct rpc_call *call,
     services_propose_expect(call, STORE__PRECONDITION__KIND__USER, name, request->version);
     if (request->is_disabled && user_keep_disabled(call, name))
         return;
-    const struct statedb_view *view = replica_view(services_context_of(call)->replica);
+    const struct statedb_view *view = services_context_view(call);
     call->user = rpc_call_text(call, name);
     if (!request->is_disabled || !object_store_is_writable(view) ||
         directory_user_by_address(view, span_text(name), &call->arena, &user) != 1) {
@@ -527,8 +522,7 @@ static void user_removed(struct rpc_call *call, const Store__Result *result)
         return;
     }
     CLEANUP(object_batch_done) struct object_batch batch = {0};
-    directory_address_update_objects(replica_view(services_context_of(call)->replica), &batch,
-                                     removal->name, NULL);
+    directory_address_update_objects(services_context_view(call), &batch, removal->name, NULL);
     if (removal->entry)
         directory_grant_stage_removal(services_context_of(call), &batch, removal->entry);
     if (batch.count > 0)
@@ -552,7 +546,7 @@ Store__UserRemove directory_user_rpc_removal(const struct statedb_view *view, co
 static void user_remove(struct rpc_call *call, const char *user, bool erases, uint64_t version,
                         const ProtobufCMessage *reply)
 {
-    const struct statedb_view *view = replica_view(services_context_of(call)->replica);
+    const struct statedb_view *view = services_context_view(call);
     const char *name = user_within_role(call, user);
     if (!name)
         return;

@@ -34,8 +34,7 @@ static struct span message_recipient(const Store__MessageRow *m)
     return apply_bare(span_text(m->to));
 }
 
-/* The name of the inbox for a recipient. Below command level 4, all addresses of a component
- * share its domain's inbox. */
+/* The name of a recipient's inbox. Below command level 4, a component's domain has one. */
 static struct span message_holder(struct apply *a, struct span recipient)
 {
     return apply_realm(a, recipient) == ROUTING_COMPONENT ? routing_domain(recipient)
