@@ -452,7 +452,8 @@ def a_room_changes_only_what_was_set():
             change = {"options": {key: options[key]}, "fields": [key]}
             expect(http("PATCH", "/v1/rooms/ops", change)["options"] == options, key)
     before = http("GET", "/v1/rooms/ops")
-    expect(before["hasPassword"] and http("PATCH", "/v1/rooms/ops", {"options": options}) == before)
+    after = http("PATCH", "/v1/rooms/ops", {"options": options, "version": before["version"]})
+    expect(before["hasPassword"] and after | {"version": before["version"]} == before, after)
     expect(not central().ctl("room", "add", "plain", "alice").stderr)
 
 
