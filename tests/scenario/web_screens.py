@@ -386,9 +386,10 @@ def look_at_the_tools(page, language, room):
     examine("levels", "dialog .cards")
     for item in ("Add to favourites", "Mark as read", "Mark as unread"):
         choose(f".heading {more}", item)
-        wait_for("the favourite", lambda: page.texts(".favourite"), 60)
+        if item == "Mark as read":
+            page.gone(".to-unread", "")
     page.click("#tab-chats")
-    examine("marked", f"{chat.row(room)} .marked")
+    examine("marked", f"{chat.row(room)}:has(.favourite) .marked")
     chat.open_listed(page, DOMAIN)
     examine("announcement", ".subject")
 
@@ -407,6 +408,7 @@ def screens_of_statuses_mentions_and_forwarding():
     for language, user, size in (("en", "e102", (1360, 800)), ("ko", "e105", (375, 667))):
         with page_of() as page:
             page.resize(*size)
+            chat.allow_idle_detection(page, "prompt")
             if language == "ko":
                 page.click("button[lang=ko]")
             chat.log_in(page, user, PASSWORD.format(user))

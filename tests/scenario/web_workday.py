@@ -238,7 +238,8 @@ def one_search_covers_all_and_a_result_is_forwarded() -> None:
             wire.message(zoe, text)
             phone.wait_message(text)
         else:
-            post(wire, rooms[number % 7], text, *(f"filler {n}" for n in range(250 * (number == 28))))
+            fillers = (f"filler {n}" for n in range(250 * (number == 28)))  # more than one scan
+            post(wire, rooms[number % 7], text, *fillers)
     with page_of("zoe") as page:
         page.type("#finder", "budget")
         page.click("#find-messages")
@@ -268,7 +269,8 @@ def one_search_covers_all_and_a_result_is_forwarded() -> None:
 def namesakes_teams_and_directory_groups() -> None:
     n1, names = node(), [f"e{n}" for n in range(6)]
     jids = users(*names, "lead")
-    for name, department in zip(names, ("영업", "개발", "개발", "인사", "재무", "법무"), strict=True):
+    departments = ("영업", "개발", "개발", "인사", "재무", "법무")
+    for name, department in zip(names, departments, strict=True):
         n1.ctl("user", "update", name, "--display-name", "김민수", "--department", department)
     n1.ctl("team", "join", "sales", *names[:3])
     n1.ctl("contact-group", "add", "sales", "--open")
@@ -306,7 +308,7 @@ def any_text_is_displayed_and_sent_whole() -> None:
     wire, seed = signed_in(node(), "olaf"), random.randrange(1 << 32) if cases.is_long else 1
     print(f"# seed {seed}")
     draw = random.Random(seed)
-    texts = ["".join(draw.choices(PIECES, k=draw.randint(1, 30))).strip() or "a" for _ in range(200)]
+    texts = ["".join(draw.choices(PIECES, k=1 + n % 30)).strip() or "a" for n in range(200)]
     with page_of("pia") as page:
         chat.open_chat(page, olaf)
         for text in texts[:15]:

@@ -82,21 +82,13 @@ def picture(page, name):
 
 def look(page, name, selector, text=""):
     page.see(selector, text)
-    page.gone(".loading", "")
+    page.gone(f".loading:not({CURRENT} *)", "")  # that one stands for the next page
     for scheme in ("dark", "light"):
         page.scheme(scheme)
         picture(page, f"{name}-{scheme}")
         findings = page.axe(True)
         expect(not findings, name, scheme, findings)
     expect(not page.evaluate(TOO_WIDE), name, "is too wide:", page.evaluate(TOO_WIDE))
-
-
-def look_everywhere(page, name, selector):
-    """Wide, and at the width of a phone."""
-    look(page, name, selector)
-    page.resize(375, 667)
-    look(page, f"{name}-phone", selector)
-    page.resize(1360, 800)
 
 
 def log_in(page, address, password, stays=False):
@@ -252,8 +244,8 @@ def lock_screen(page, is_locked):
     page.devtools("Emulation.setIdleOverride", state)
 
 
-def allow_idle_detection(page):
+def allow_idle_detection(page, setting="granted"):
     """It lasts as long as this tab."""
     context = page.devtools("Target.getTargetInfo")["targetInfo"]["browserContextId"]
-    permission = {"permission": {"name": "idle-detection"}, "setting": "granted"}
+    permission = {"permission": {"name": "idle-detection"}, "setting": setting}
     page.devtools("Browser.setPermission", {**permission, "browserContextId": context})

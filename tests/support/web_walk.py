@@ -3,8 +3,8 @@
 
 The user has two tabs and a phone, and talks with a contact, with another colleague, and with both
 in a room. Every tab that is awake must show each message of its open conversation once and in
-order, and the model's unread and mention counts. So must the server's list. The tabs and the contact
-must see the model's status, and a locked computer must get exactly the model's notifications.
+order, and the model's unread and mention counts. So must the server's list. The tabs and the
+contact must see the model's status, and a locked computer must get exactly its notifications.
 """
 
 import dataclasses

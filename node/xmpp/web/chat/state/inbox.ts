@@ -220,11 +220,10 @@ export function check(conversation: Conversation, isForced = false): void {
   refreshDoubted();
 }
 
-/** isHidden: until it has a new message. */
-export async function setOptions(
+async function publishOptions(
   conversation: Conversation,
   change: Partial<Options>,
-  isHidden = false,
+  isHidden: boolean,
 ): Promise<void> {
   const { jid, counter, isMuted, isFavourite, notify, isMarked, markedId } = {
     ...conversation,
@@ -239,6 +238,18 @@ export async function setOptions(
   );
   Object.assign(conversation, change, isHidden && { isListed: false });
   changed();
+}
+
+let lastChange = Promise.resolve();
+
+/** One at a time, because each replaces all options. isHidden: until it has a new message. */
+export function setOptions(
+  conversation: Conversation,
+  change: Partial<Options>,
+  isHidden = false,
+): Promise<void> {
+  const run = () => publishOptions(conversation, change, isHidden);
+  return (lastChange = lastChange.then(run, run));
 }
 
 /** The favourites, and then the others; each newest first. */

@@ -5,7 +5,7 @@ import { useRef } from "preact/hooks";
 import { t } from "../i18n";
 import { me } from "../state/client";
 import { preferences, setPreferences, type Status } from "../state/preferences";
-import { describe, showName, stateOf } from "../state/presence";
+import { activityOf, describe, showName, stateOf } from "../state/presence";
 import { sessionState } from "../state/status";
 import { toast } from "../state/store";
 import { Dot } from "./avatar";
@@ -23,7 +23,7 @@ function choose(status: Status, savedStatuses = preferences.savedStatuses): void
   clearTimeout(timer);
   timer = window.setTimeout(() => {
     const seen = stateOf(me)!;
-    if (seen.show !== sessionState().show)
+    if (seen.show !== sessionState().show && !activityOf(seen))
       toast(t("Another of your devices sets your status: {0}", describe(seen)));
   }, SETTLE_MS);
 }
