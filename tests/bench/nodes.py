@@ -53,8 +53,8 @@ class Nodes(Cluster):
     kind = "presenced"
 
     def __init__(self, count, make_load, users, has_rosters=False, kept=None, limits="",
-                 build=None, group=GROUP):
-        self.build, self.group = build, group
+                 build=None, group=GROUP, prepare=None):
+        self.build, self.group, self.prepare = build, group, prepare
         super().__init__(0, extra=EXTRA + limits)
         try:
             self.begin(make_load, users, has_rosters, kept)
@@ -88,6 +88,8 @@ class Nodes(Cluster):
             import_with_rosters(first, users, self.group)
         else:
             self.import_users(first, users)
+        if self.prepare:
+            self.prepare(self)
         if kept:
             first.stop()
             shutil.copytree(first.folder / "data", f"{kept}.new", dirs_exist_ok=True)

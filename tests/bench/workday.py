@@ -2,7 +2,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """A working day on three nodes, beside the previous release and three ejabberd nodes: five
 operations of real clients (day), the same nodes under bare loads (bare), large rooms (rooms), push
-notifications (push), and a client's memory (memory). The figures go to build/bench/workday.json."""
+notifications (push), a client's memory (memory), all clients at once (bursts, slow_readers), and
+an import (imports). By name: 25,000 clients (scale), and an hour of mixed load (soak).
+The figures go to build/bench/workday.json."""
 
 import argparse
 import contextlib
@@ -10,6 +12,7 @@ import json
 import statistics
 import sys
 import tempfile
+import time
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -17,7 +20,9 @@ from typing import Any
 
 import machine
 import versus
+import workday_bursts
 import workday_push
+from accounts import portable
 from ejabberd_cluster import EjabberdCluster
 from load_run import Load
 from matrix import DAILY
@@ -30,6 +35,15 @@ OPERATIONS = ("login", "joins", "status", "chat", "room")
 CPU_FACTOR = LATENCY_FACTOR = 1.1  # against the release
 BYSTANDER_FACTOR, CLIENT_KB = 3, 40
 BYSTANDERS = 100
+BURST_FIELDS = ("seconds", "each", "cpu_ms", "p50_ms", "p99_ms", "max_ms", "peak_mb", "faults")
+BURST_FACTORS = {
+    "_p99_ms": 0.03,
+    "_max_ms": 0.1,
+    "_seconds": 1.0,
+    "_status_cpu_ms": 0.5,
+    "_login_cpu_ms": 0.7,
+}
+PEAK_FACTOR = 1.5
 EJABBERD_MODULES = """  mod_caps: {}
   mod_pubsub:
     plugins: [flat, pep]
@@ -43,8 +57,16 @@ Check = tuple[str, float, float]  # what, its value, and the most that it may be
 
 
 @contextlib.contextmanager
-def started(side: str, users: int, group: int, options: argparse.Namespace) -> Iterator[Any]:
-    """A cluster, with its load generator as `load`."""
+def started(
+    side: str, users: int, group: int, options: argparse.Namespace, has_rooms: bool = False
+) -> Iterator[Any]:
+    """A cluster, with its load generator as `load`. has_rooms: all groups but the last have their
+    PEP items and rooms."""
+
+    def prepare(cluster: Any) -> None:
+        if has_rooms:
+            workday_bursts.prepare(cluster, users - group, group)
+
     with tempfile.TemporaryDirectory(prefix="presenced-workday-", dir="/var/tmp") as folder:
         place = Place(folder, users, options.build)
 
@@ -59,9 +81,14 @@ def started(side: str, users: int, group: int, options: argparse.Namespace) -> I
             build = options.build
             if side == "baseline":
                 build = options.baseline or released_build(PREVIOUS, True)
-            cluster = Nodes(3, make_load, users, has_rosters=True, build=build, group=group)
+            kept = options.data / f"{side}-{users}" if has_rooms and options.data else None
+            cluster = Nodes(
+                3, make_load, users, True, kept, build=build, group=group, prepare=prepare
+            )
             cluster.nodes[0].ctl("setting", "set", "rooms.occupants_max", 10000)
         try:
+            if side == "ejabberd":
+                prepare(cluster)
             yield cluster
         finally:
             if side != "ejabberd":
@@ -136,7 +163,7 @@ def rooms(options: argparse.Namespace, results: dict[str, Figures]) -> list[Chec
     """The users have one contact."""
     checks: list[Check] = []
     for side in options.sides:
-        users = options.occupants + BYSTANDERS if side == "current" else 1000
+        users = options.occupants + BYSTANDERS if side != "ejabberd" else 1000
         with started(side, max(users, 1000), 2, options) as cluster:
             filled = run(cluster, "room", users=1000, broadcast="off", count=10, rate=10)
             for field in (
@@ -147,11 +174,15 @@ def rooms(options: argparse.Namespace, results: dict[str, Figures]) -> list[Chec
                 "message_p50_ms",
             ):
                 results[side][f"1000_{field}"] = filled[field]
-            if side == "current" and options.occupants:
-                checks += large_room(cluster, options.occupants, results[side])
+            if side != "ejabberd" and options.occupants:
+                large = large_room(cluster, options.occupants, results[side])
+                checks += large if side == "current" else []
     if {"current", "baseline"} <= set(options.sides):
         share = results["current"]["1000_fill_cpu_us"] / results["baseline"]["1000_fill_cpu_us"]
         checks.append(("CPU to fill a room of 1,000 against the release", share, CPU_FACTOR))
+        if options.occupants:
+            now, before = (results[side]["large_others_p99_ms"] for side in ("current", "baseline"))
+            checks.append(("other users' p99 against the release", now / before, 0.3))
     return checks
 
 
@@ -209,18 +240,143 @@ def bare(options: argparse.Namespace, results: dict[str, Figures]) -> list[Check
     return checks
 
 
-STAGES = {"day": day, "bare": bare, "rooms": rooms, "push": push, "memory": memory}
+@contextlib.contextmanager
+def crowded(side: str, clients: int, options: argparse.Namespace, **load: object) -> Iterator[Any]:
+    users = -(-clients // GROUP) * GROUP
+    print(f"# {side}, {users} clients", flush=True)
+    with (
+        started(side, users + GROUP, GROUP, options, has_rooms=True) as cluster,
+        contextlib.closing(workday_bursts.Crowd(cluster, users, GROUP, **load)) as crowd,
+    ):
+        yield crowd
+
+
+def settled_mb(crowd: Any, options: argparse.Namespace) -> float:
+    time.sleep(options.settle)
+    return workday_bursts.largest_mb(crowd.cluster.pids())
+
+
+def all_bursts(side: str, clients: int, options: argparse.Namespace) -> Figures:
+    """ejabberd has no failover here, because its rooms end with their node."""
+    figures: Figures = {}
+    with crowded(side, clients, options) as crowd:
+        for name in options.bursts:
+            if side != "ejabberd" or name not in workday_bursts.FAILOVERS:
+                one = crowd.burst(name, workday_bursts.BURSTS[name])
+                figures |= {f"burst_{name}_{field}": one[field] for field in BURST_FIELDS}
+            if name == "login":
+                figures["burst_settled_mb"] = settled_mb(crowd, options)
+    return figures
+
+
+def faults(figures: Figures) -> Check:
+    count = sum(value for name, value in figures.items() if name.endswith("faults"))
+    return ("clients that were refused, lack something or see a wrong status", count, 0)
+
+
+def bursts(options: argparse.Namespace, results: dict[str, Figures]) -> list[Check]:
+    """The clusters take turns. Each figure is the median of the rounds, and faults add up."""
+    runs = [
+        {side: all_bursts(side, options.crowd, options) for side in options.sides}
+        for _ in range(options.rounds)
+    ]
+    for side in options.sides:
+        for field in runs[0][side]:
+            values = [one[side][field] for one in runs]
+            results[side][field] = sum(values) if "faults" in field else statistics.median(values)
+    current, before = results.get("current"), results.get("baseline")
+    if not current:
+        return []
+    peak = current["burst_login_peak_mb"] / current["burst_settled_mb"]
+    checks = [faults(current), ("peak memory against settled", peak, PEAK_FACTOR)]
+    for field, value in current.items():
+        for end, limit in BURST_FACTORS.items():
+            if before and field.startswith("burst_") and field.endswith(end):
+                checks.append((f"{field} against the release", value / before[field], limit))
+    return checks
+
+
+def slow_readers(options: argparse.Namespace, results: dict[str, Figures]) -> list[Check]:
+    """In this morning, each client reads nothing for 2 s after its login."""
+    for side in (side for side in options.sides if side != "ejabberd"):
+        with crowded(side, options.crowd, options) as crowd:
+            one = crowd.burst("login", 1)
+            results[side] |= {f"slow_{field}": one[field] for field in BURST_FIELDS}
+            results[side]["slow_settled_mb"] = settled_mb(crowd, options)
+    if not (current := results.get("current")):
+        return []
+    peak = current["slow_peak_mb"] / current["slow_settled_mb"]
+    return [faults(current), ("peak memory with slow readers against settled", peak, PEAK_FACTOR)]
+
+
+def imports(options: argparse.Namespace, results: dict[str, Figures]) -> list[Check]:
+    """One `user import` of users with 100 contacts, while bystanders chat."""
+    users = range(GROUP, 6 * GROUP)
+    for side in (side for side in options.sides if side != "ejabberd"):
+        with started(side, GROUP, GROUP, options) as cluster:
+            file, one = cluster.load.place.folder / "users.xml", Figures()
+            file.write_text(portable(users, GROUP))
+            with workday_bursts.watched(cluster, 0, one):
+                begun = time.monotonic()
+                cluster.nodes[0].ctl("user", "import", file, "--format", "xep0227")
+                results[side]["import_user_ms"] = 1000 * (time.monotonic() - begun) / len(users)
+            results[side]["import_p99_ms"] = one["p99_ms"]
+    if not {"current", "baseline"} <= set(results):
+        return []
+    share = results["current"]["import_user_ms"] / results["baseline"]["import_user_ms"]
+    return [("time to import a user against the release", share, 0.25)]
+
+
+def scale(options: argparse.Namespace, results: dict[str, Figures]) -> list[Check]:
+    """The bursts with ten times the clients."""
+    few, many = (all_bursts("current", n, options) for n in (options.most // 10, options.most))
+    results["current"] |= {f"few_{k}": v for k, v in few.items()}
+    results["current"] |= {f"many_{k}": v for k, v in many.items()}
+    fields = [field for field in few if field.endswith("cpu_ms")]
+    return [faults(many), *((f"{f} against a tenth", many[f] / few[f], 1.3) for f in fields)]
+
+
+def soak(options: argparse.Namespace, results: dict[str, Figures]) -> list[Check]:
+    """Compares the last quarter with the second. The caches fill in the first."""
+    minutes = []
+    with crowded("current", options.crowd, options, seconds=60, rate=options.rate) as crowd:
+        crowd.burst("login", 0)
+        for _ in range(options.minutes):
+            minutes.append(crowd.burst("mixed", 0))
+            folders = (Path(f"/proc/{pid}/fd") for pid in crowd.cluster.pids())
+            minutes[-1]["descriptors"] = sum(len(list(f.iterdir())) for f in folders)
+    figures, quarter = results["current"], len(minutes) // 4
+    figures["soak_faults"] = sum(one["faults"] for one in minutes)
+    checks = [faults(figures)]
+    for field, limit in (("peak_mb", 1.1), ("descriptors", 1.1), ("p50_ms", 1.3), ("p99_ms", 1.3)):
+        early = statistics.median(one[field] for one in minutes[quarter : 2 * quarter])
+        late = statistics.median(one[field] for one in minutes[-quarter:])
+        figures |= {f"soak_early_{field}": early, f"soak_late_{field}": late}
+        checks.append((f"{field} at the end against the second quarter", late / early, limit))
+    return checks
+
+
+USUAL = (day, bare, rooms, push, memory, bursts, slow_readers, imports)
+STAGES = {stage.__name__: stage for stage in (*USUAL, scale, soak)}
 
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("stages", nargs="*", default=list(STAGES), help=", ".join(STAGES))
+    usual = [stage.__name__ for stage in USUAL]
+    parser.add_argument("stages", nargs="*", default=usual, help=", ".join(STAGES))
     parser.add_argument("--sides", default="current,baseline,ejabberd", type=lambda s: s.split(","))
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--count", type=int, default=60, help="operations of each kind in a round")
     parser.add_argument("--contacts", type=int, default=GROUP - 1, help="for the day")
     parser.add_argument("--occupants", type=int, default=5000, help="of the largest room")
     parser.add_argument("--clients", type=int, default=10100, help="for the memory")
+    parser.add_argument("--crowd", type=int, default=3000, help="clients in the bursts")
+    parser.add_argument("--bursts", default=list(workday_bursts.BURSTS), type=lambda s: s.split(","))
+    parser.add_argument("--settle", type=int, default=20, help="seconds after the morning")
+    parser.add_argument("--most", type=int, default=25000, help="clients for the scale")
+    parser.add_argument("--minutes", type=int, default=60, help="of the soak; at least 4")
+    parser.add_argument("--rate", type=int, default=20, help="its operations a second")
+    parser.add_argument("--data", type=Path, help="a folder that keeps the bursts' accounts")
     parser.add_argument("--build", type=Path, default=ROOT / "build/release")
     parser.add_argument("--baseline", type=Path, help="a folder with the release's programs")
     parser.add_argument("--list", action="store_true")

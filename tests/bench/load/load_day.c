@@ -76,8 +76,8 @@ static void day_count(struct load_day *d, uint32_t *awaited)
     d->last_us = load_hub_clock_us();
 }
 
-static void day_stanza(struct load_world *w, struct load_client *c, struct span name,
-                       struct span stanza)
+void load_day_stanza(struct load_world *w, struct load_client *c, struct span name,
+                     struct span stanza)
 {
     struct load_day *d = w->scenario;
     const struct span type = load_scan_attribute(stanza, "type");
@@ -111,7 +111,7 @@ static void day_stanza(struct load_world *w, struct load_client *c, struct span 
 
 int load_day_init(struct load_world *w, const struct load_options *o, size_t extra)
 {
-    static const struct load_world_events events = {NULL, NULL, day_stanza};
+    static const struct load_world_events events = {NULL, NULL, load_day_stanza};
     CLEANUP(strbuf_done) struct strbuf text = {0}, ver = {0};
     uint8_t digest[SHA_DIGEST_LENGTH];
     struct load_day *d = mem_zeroed(1, sizeof(*d) + extra);
@@ -131,6 +131,25 @@ int load_day_init(struct load_world *w, const struct load_options *o, size_t ext
 }
 
 /* ---- Preparation ---- */
+
+static uint32_t day_divisor(uint32_t a, uint32_t b)
+{
+    while (b != 0) {
+        const uint32_t rest = a % b;
+        a = b;
+        b = rest;
+    }
+    return a;
+}
+
+uint32_t load_day_room(const struct load_world *w, uint32_t client, uint32_t layer)
+{
+    const uint32_t count = w->client_count, rooms = MAX(count / LOAD_DAY_ROOM_SIZE, 1);
+    uint32_t stride = 1 + 11 * layer;
+    while (day_divisor(stride, count) != 1)
+        stride++;
+    return MIN((uint32_t)((uint64_t)client * stride % count) / LOAD_DAY_ROOM_SIZE, rooms - 1);
+}
 
 void load_day_presence(struct load_client *c, const char *room, bool is_join)
 {
@@ -154,12 +173,12 @@ int load_day_await_entering(struct load_world *w, uint32_t left)
     return rc;
 }
 
-int load_day_appear(struct load_world *w, bool has_items)
+int load_day_publish(struct load_world *w)
 {
     struct load_day *d = w->scenario;
-    int rc = load_world_sign_in(w, 0, w->client_count);
+    int rc = 0;
     for (uint32_t i = 0; i < w->client_count && rc == 0; i++) {
-        for (size_t k = 0; k < LOAD_DAY_PEP_NODES && has_items; k++, d->entering++)
+        for (size_t k = 0; k < LOAD_DAY_PEP_NODES; k++, d->entering++)
             load_client_send(&w->clients[i],
                              "<iq type='set' id='prepare'><pubsub "
                              "xmlns='http://jabber.org/protocol/pubsub'><publish node='%s'>"
@@ -168,6 +187,15 @@ int load_day_appear(struct load_world *w, bool has_items)
         /* An ejabberd cluster refuses some of the PEP nodes that users create at once. */
         rc = load_day_await_entering(w, w->options->count ? 0 : w->options->inflight);
     }
+    return rc;
+}
+
+int load_day_appear(struct load_world *w, bool has_items)
+{
+    struct load_day *d = w->scenario;
+    int rc = load_world_sign_in(w, 0, w->client_count);
+    if (rc == 0 && has_items)
+        rc = load_day_publish(w);
     for (uint32_t i = 0; i < w->client_count && rc == 0; i++) {
         load_day_presence(&w->clients[i], NULL, false);
         load_client_send(&w->clients[i],
@@ -197,9 +225,11 @@ int load_day_create(struct load_world *w, struct load_client *c, const char *roo
                      "type='submit'><field var='FORM_TYPE'><value>"
                      "http://jabber.org/protocol/muc#roomconfig</value></field>"
                      "<field var='muc#roomconfig_presencebroadcast'><value>moderator</value>%s"
+                     "</field><field var='muc#roomconfig_persistentroom'><value>%d</value>"
                      "</field></x></query></iq>",
                      room, w->options->domain,
-                     has_broadcast ? "<value>participant</value><value>visitor</value>" : "");
+                     has_broadcast ? "<value>participant</value><value>visitor</value>" : "",
+                     d->keeps_rooms);
     for (d->is_configuring = true; rc == 0 && d->is_configuring;)
         rc = w->failed ? ERR_DENIED : load_world_turn(w, UINT64_MAX);
     return rc;

@@ -7,7 +7,7 @@
 
 #include "tests/bench/load/load_report.h"
 
-enum { LOAD_DAY_PEP_NODES = 3 };
+enum { LOAD_DAY_PEP_NODES = 3, LOAD_DAY_ROOMS = 8, LOAD_DAY_ROOM_SIZE = 30 };
 
 struct load_day {
     char caps[192];  /* the <c/> of every presence */
@@ -21,6 +21,7 @@ struct load_day {
     uint64_t last_us;    /* when the last of them did */
     uint32_t entering;   /* joins and other requests of the preparation without an answer */
     bool is_configuring; /* a new room */
+    bool keeps_rooms;    /* new rooms are persistent */
     struct load_day_phase {
         struct load_histogram latency;
         uint64_t cpu_us, stanzas;
@@ -30,6 +31,16 @@ struct load_day {
 
 /* The world's scenario is a load_day, followed by `extra` bytes for the caller. */
 int load_day_init(struct load_world *w, const struct load_options *o, size_t extra);
+
+/* The stanza callback that load_day_init() sets. */
+void load_day_stanza(struct load_world *w, struct load_client *c, struct span name,
+                     struct span stanza);
+
+/* The client's room among those of one layer. Each layer orders the clients differently. */
+uint32_t load_day_room(const struct load_world *w, uint32_t client, uint32_t layer);
+
+/* Every client publishes its PEP items. load_day_await_entering() waits for the last ones. */
+int load_day_publish(struct load_world *w);
 
 /* Logs all clients in, as available, and with has_items publishes their PEP items. */
 int load_day_appear(struct load_world *w, bool has_items);

@@ -103,7 +103,8 @@ void load_hub_watch(struct load_hub *hub, const struct load_line *line, bool is_
                     bool wants_out)
 {
     struct epoll_event e = {
-        .events = EPOLLIN | (wants_out ? (uint32_t)EPOLLOUT : 0U),
+        .events =
+            (line->is_paused ? 0U : (uint32_t)EPOLLIN) | (wants_out ? (uint32_t)EPOLLOUT : 0U),
         .data.u64 = (uint64_t)line->epoch << 32 | line->number,
     };
     (void)epoll_ctl(hub->epoll, is_new ? EPOLL_CTL_ADD : EPOLL_CTL_MOD, line->fd, &e);

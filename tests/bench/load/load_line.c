@@ -52,7 +52,7 @@ void load_line_close(struct load_line *line)
     line->ssl = NULL;
     line->epoch++;
     line->scan = (struct load_scan){0};
-    line->is_connected = line->is_secured = line->wants_out = false;
+    line->is_connected = line->is_secured = line->wants_out = line->is_paused = false;
 }
 
 void load_line_done(struct load_line *line)

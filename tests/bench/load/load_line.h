@@ -22,6 +22,7 @@ struct load_line {
     struct strbuf rest;  /* of an unfinished stanza */
     struct load_scan scan;
     bool is_connected, is_secured, is_dirty, wants_out;
+    bool is_paused; /* it does not read; call load_hub_watch() after a change */
 };
 
 void load_line_init(struct load_line *line, struct load_hub *hub);

@@ -32,6 +32,7 @@ static const struct scenario scenarios[] = {
     {"office", load_office_run, "messages as real clients send them, to fill the archives"},
     {"workday", load_workday_run,
      "clients with contacts, PEP items and rooms; five operations"},
+    {"bursts", load_bursts_run, "the same clients all at once; reads commands from stdin"},
     {"room", load_room_run, "one large room fills, and gets messages"},
     {"refuge", load_refuge_run, "who loses his node comes back at another (--sm on, implied)"},
 };

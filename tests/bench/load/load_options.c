@@ -68,7 +68,7 @@ static const struct option_row rows[] = {
     SECONDS("limit", limit_ms, "300", "the whole run ends after this"),
     SECONDS("hold", hold_ms, "10", "idle: how long they stay"),
     TEXT("phase-file", phase_file, NULL, "gets lines `begin T` and `end T`"),
-    TEXT("go-file", go_file, NULL, "refuge, office: clients write only while this file exists"),
+    TEXT("go-file", go_file, NULL, "clients write only while this file exists"),
     NUMBER("count", count, "0", 0, 100000000, "signin: in all, 0: one a user; else operations"),
     CHOICE("then", is_dropping, "close", "how sessions end", "close", "drop"),
     CHOICE("roster", has_roster, "off", "signin: also roster and presence", "off", "on"),

@@ -2,6 +2,7 @@
 #include "tests/bench/load/load_pace.h"
 
 #include <assert.h>
+#include <unistd.h>
 
 #include "base/util/mem.h"
 #include "tests/bench/load/load_report.h"
@@ -70,6 +71,8 @@ static int pace_until(struct load_world *w, struct load_pace *p, uint64_t until_
     assert(p->sender_count > 0);
     while (w->crowd.hub.now_us < until_us) {
         uint64_t wake_us = until_us;
+        if (w->options->go_file && access(w->options->go_file, F_OK) != 0)
+            break;
         if (p->rate > 0) {
             const uint64_t now_us = load_hub_clock_us();
             while (pace_due(p) <= now_us && pace_due(p) < until_us)

@@ -17,4 +17,5 @@ int load_archive_run(struct load_world *w, const struct load_options *o);
 int load_refuge_run(struct load_world *w, const struct load_options *o);
 int load_office_run(struct load_world *w, const struct load_options *o);
 int load_workday_run(struct load_world *w, const struct load_options *o);
+int load_bursts_run(struct load_world *w, const struct load_options *o);
 int load_room_run(struct load_world *w, const struct load_options *o);

@@ -8,8 +8,6 @@
 #include "tests/bench/load/load_scenarios.h"
 
 enum {
-    WORKDAY_ROOMS = 8,
-    WORKDAY_ROOM_SIZE = 30,
     WORKDAY_AWAY = 10, /* one in so many clients logs out and in again at a time */
     WORKDAY_MESSAGES = 5,
     WORKDAY_NAME_SIZE = 40,
@@ -19,31 +17,11 @@ enum {
 
 #define WORKDAY_TEXT "Could you look at the figures of the third quarter before we meet?"
 
-static uint32_t workday_divisor(uint32_t a, uint32_t b)
-{
-    while (b != 0) {
-        const uint32_t rest = a % b;
-        a = b;
-        b = rest;
-    }
-    return a;
-}
-
-/* The client's room among those of one layer. Each layer orders the clients differently. */
-static uint32_t workday_room(const struct load_world *w, uint32_t client, uint32_t layer)
-{
-    const uint32_t count = w->client_count, rooms = MAX(count / WORKDAY_ROOM_SIZE, 1);
-    uint32_t stride = 1 + 11 * layer;
-    while (workday_divisor(stride, count) != 1)
-        stride++;
-    return MIN((uint32_t)((uint64_t)client * stride % count) / WORKDAY_ROOM_SIZE, rooms - 1);
-}
-
 static const char *workday_name(const struct load_world *w, uint32_t client, uint32_t layer,
                                 char name[WORKDAY_NAME_SIZE])
 {
     (void)snprintf(name, WORKDAY_NAME_SIZE, "r%08x-%u-%u", w->crowd.run, layer,
-                   workday_room(w, client, layer));
+                   load_day_room(w, client, layer));
     return name;
 }
 
@@ -51,7 +29,7 @@ static const char *workday_name(const struct load_world *w, uint32_t client, uin
 static uint32_t *workday_occupants(const struct load_world *w, uint32_t client, uint32_t layer)
 {
     uint32_t *all = (uint32_t *)((struct load_day *)w->scenario + 1);
-    return &all[workday_room(w, client, layer) * WORKDAY_ROOMS + layer];
+    return &all[load_day_room(w, client, layer) * LOAD_DAY_ROOMS + layer];
 }
 
 static uint32_t workday_contacts_online(const struct load_world *w, uint32_t client)
@@ -83,12 +61,12 @@ static int workday_fill(struct load_world *w, uint32_t layer, bool is_creating)
 static int workday_prepare(struct load_world *w)
 {
     int rc = load_day_appear(w, true);
-    for (uint32_t layer = 0; layer < WORKDAY_ROOMS && rc == 0; layer++)
+    for (uint32_t layer = 0; layer < LOAD_DAY_ROOMS && rc == 0; layer++)
         rc = workday_fill(w, layer, true);
     /* An ejabberd node that has not yet heard of a room would create it again. */
     if (rc == 0)
         rc = load_world_quiet(w, WORKDAY_ROOMS_SPREAD_US, WORKDAY_QUIET_MAX_US);
-    for (uint32_t layer = 0; layer < WORKDAY_ROOMS && rc == 0; layer++)
+    for (uint32_t layer = 0; layer < LOAD_DAY_ROOMS && rc == 0; layer++)
         rc = workday_fill(w, layer, false);
     return rc < 0 ? rc : load_day_await_entering(w, 0);
 }
@@ -120,11 +98,11 @@ static int workday_join(struct load_world *w, struct load_client *c)
 {
     struct load_day *d = w->scenario;
     char name[WORKDAY_NAME_SIZE];
-    for (uint32_t layer = 0; layer < WORKDAY_ROOMS; layer++) {
+    for (uint32_t layer = 0; layer < LOAD_DAY_ROOMS; layer++) {
         load_day_presence(c, workday_name(w, c->index, layer, name), true);
         d->presences += (*workday_occupants(w, c->index, layer))++;
     }
-    d->marked = d->presences + WORKDAY_ROOMS;
+    d->marked = d->presences + LOAD_DAY_ROOMS;
     return 0;
 }
 
@@ -134,7 +112,7 @@ static int workday_change_status(struct load_world *w, struct load_client *c)
     char name[WORKDAY_NAME_SIZE];
     load_day_presence(c, NULL, false);
     d->marked = workday_contacts_online(w, c->index) + 1;
-    for (uint32_t layer = 0; layer < WORKDAY_ROOMS; layer++) {
+    for (uint32_t layer = 0; layer < LOAD_DAY_ROOMS; layer++) {
         load_day_presence(c, workday_name(w, c->index, layer, name), false);
         d->marked += *workday_occupants(w, c->index, layer);
     }
@@ -169,7 +147,7 @@ static int workday_chat(struct load_world *w, struct load_client *c)
 static int workday_write_to_room(struct load_world *w, struct load_client *c)
 {
     struct load_day *d = w->scenario;
-    const uint32_t layer = d->operation_count % WORKDAY_ROOMS;
+    const uint32_t layer = d->operation_count % LOAD_DAY_ROOMS;
     char name[WORKDAY_NAME_SIZE];
     load_client_send(
         c,
@@ -206,7 +184,7 @@ static int workday_log_out(struct load_world *w, uint32_t first, uint32_t count)
     int rc = 0;
     for (uint32_t i = first; i < first + count * WORKDAY_AWAY; i += WORKDAY_AWAY) {
         load_client_leave(&w->clients[i]);
-        for (uint32_t layer = 0; layer < WORKDAY_ROOMS; layer++)
+        for (uint32_t layer = 0; layer < LOAD_DAY_ROOMS; layer++)
             --*workday_occupants(w, i, layer);
     }
     while (rc == 0 && w->online > w->client_count - count)
@@ -249,7 +227,7 @@ int load_workday_run(struct load_world *w, const struct load_options *o)
                   {"chat", workday_chat, WORKDAY_MESSAGES},
                   {"room", workday_write_to_room, WORKDAY_MESSAGES}};
     int rc = load_day_init(
-        w, o, sizeof(uint32_t) * WORKDAY_ROOMS * (o->users / WORKDAY_ROOM_SIZE + 1));
+        w, o, sizeof(uint32_t) * LOAD_DAY_ROOMS * (o->users / LOAD_DAY_ROOM_SIZE + 1));
     if (rc < 0 || o->users % o->group != 0 || o->users < WORKDAY_AWAY)
         return rc < 0 ? rc : ERR_INVALID;
     for (uint32_t i = 0; i < w->client_count; i++)
