@@ -19,7 +19,7 @@ int free_space_read(const char *path, struct free_space *ret_space)
     if (statvfs(path, &s) != 0)
         return -errno;
     ret_space->free = (uint64_t)s.f_bavail * s.f_frsize;
-    ret_space->size = (uint64_t)s.f_blocks * s.f_frsize;
+    ret_space->size = (uint64_t)(s.f_blocks - s.f_bfree + s.f_bavail) * s.f_frsize;
     if (FAULT("freespace.full"))
         ret_space->free = 0;
     return 0;

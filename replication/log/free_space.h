@@ -14,7 +14,7 @@ enum { FREE_SPACE_IN_RESERVE = 1 };
 
 struct free_space {
     uint64_t free; /* bytes a process without privileges may still use */
-    uint64_t size; /* bytes of the file system */
+    uint64_t size; /* used and free bytes; as in df(1), reserved blocks do not count */
 };
 
 /* Returns 0 or -errno. One system call, about a microsecond. */

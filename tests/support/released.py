@@ -54,6 +54,14 @@ def run(*command, folder=ROOT, **variables):
     expect(done.returncode == 0, done.stdout[-2000:], done.stderr[-2000:])
 
 
+def count_usable_blocks(folder: Path) -> None:
+    """Earlier releases derive their disk reserve from all blocks, also the reserved ones. Where a
+    quota reserves most of a large disk, they would refuse every upload."""
+    for source in folder.glob("replication/**/free*space.c"):
+        usable = "(s.f_blocks - s.f_bfree + s.f_bavail) *"
+        source.write_text(source.read_text().replace("s.f_blocks *", usable))
+
+
 def released_build(commit: str, is_optimized: bool = False) -> Path:
     """Returns the folder with presenced and presencectl. Optimized means the release preset."""
     folder = ROOT / "build" / f"released-{commit}"
@@ -68,6 +76,7 @@ def released_build(commit: str, is_optimized: bool = False) -> Path:
         if archive.returncode:
             raise Skip(f"needs a clone with commit {commit}: git fetch --unshallow")
         subprocess.run(["tar", "-xC", folder], input=archive.stdout, check=True)
+        count_usable_blocks(folder)
         options = ["--preset", "release"] if is_optimized else quick_options(folder)
         # Older ones ask pkg-config for libraft. A failed attempt may have cached the system's.
         run(ROOT / "deploy/libraft", LIBRAFT)
