@@ -13,6 +13,7 @@
 #include "cluster/services/object/object_rpc.h"
 #include "presenced/admin/v1/admin.rpc.h"
 #include "proto/auth/address.h"
+#include "replication/apply/user/apply_roster.h"
 #include "replication/raft/level.h"
 #include "replication/read/read.h"
 #include "replication/read/read_history.h"
@@ -64,7 +65,10 @@ static void admin_xep0227_export(struct rpc_call *call, const Admin__ExportUserR
 
 /* ---- Restore -------------------------------------------------------------------------- */
 
-enum { RESTORE_WINDOW = 128 }; /* commands in flight; they enter the log in order */
+enum {
+    RESTORE_WINDOW = 128,       /* commands in flight; they enter the log in order */
+    RESTORE_CONTACTS_MAX = 250, /* in the command that creates the account */
+};
 
 struct xep0227_call_restore {
     struct rpc_call *call;
@@ -145,9 +149,11 @@ static const char *xep0227_call_reason(const Store__Command *command,
                : "a name or value is empty, too long, or has a forbidden character";
 }
 
-/* False for a command that only stores the digest of an item which is present. */
-static bool xep0227_call_is_item(const Store__Command *command)
+/* 0 for a command that only stores the digest of an item which is present. */
+static uint32_t xep0227_call_item_count(const Store__Command *command)
 {
+    if (command->body_case == STORE__COMMAND__BODY_USER_PUT)
+        return 1 + (uint32_t)command->user_put->n_contacts;
     return command->body_case != STORE__COMMAND__BODY_OBJECT_CHANGE ||
            command->object_change->n_ops > 0;
 }
@@ -163,7 +169,7 @@ static void xep0227_call_applied(int rc, const Store__Result *result, void *arg)
     if (rc < 0) {
         restore->rc = rc;
     } else if (result->outcome == STORE__RESULT__OUTCOME__DONE) {
-        restore->taken += xep0227_call_is_item(step->command);
+        restore->taken += xep0227_call_item_count(step->command);
         restore->has_account = true;
     } else if (result->outcome == STORE__RESULT__OUTCOME__DUPLICATE && restore->has_account) {
         restore->piece.skipped++; /* an interrupted import has stored it meanwhile */
@@ -195,6 +201,32 @@ static void xep0227_call_continue(struct xep0227_call_restore *restore)
     restore->is_proposing = false;
     if (restore->pending == 0)
         xep0227_call_finish(restore);
+}
+
+/* Moves contacts into the command that creates the account, which costs far less than a command
+ * for each. A bad one keeps its command, so that it is refused by name. */
+static void xep0227_call_fold_contacts(struct admin_hooks_restore *piece)
+{
+    Store__Command *account = piece->command_count ? piece->commands[0] : NULL;
+    size_t kept = 1;
+    if (!piece->is_new || !account || account->body_case != STORE__COMMAND__BODY_USER_PUT ||
+        account->n_sources > 0 || !read_node_has_level(piece->view, LEVEL_IMPORTED_ROSTERS))
+        return;
+    Store__UserPut *put = account->user_put;
+    put->contacts = arena_zeroed(piece->arena, RESTORE_CONTACTS_MAX * sizeof(void *));
+    account->sources = arena_zeroed(piece->arena, RESTORE_CONTACTS_MAX * sizeof(void *));
+    for (size_t i = 1; i < piece->command_count; i++) {
+        Store__Command *c = piece->commands[i];
+        if (c->body_case != STORE__COMMAND__BODY_ROSTER_PUT || c->n_sources != 1 ||
+            put->n_contacts == RESTORE_CONTACTS_MAX ||
+            !apply_roster_is_good_put(put->user, c->roster_put)) {
+            piece->commands[kept++] = c;
+            continue;
+        }
+        put->contacts[put->n_contacts++] = c->roster_put;
+        account->sources[account->n_sources++] = c->sources[0];
+    }
+    piece->command_count = kept;
 }
 
 /* Sets the piece's user and mode. Returns false after failing the call. */
@@ -260,6 +292,7 @@ static void admin_xep0227_restore(struct rpc_call *call,
                       read_rc == ERR_TOO_BIG ? "too large or nested too deeply" : "malformed");
         return;
     }
+    xep0227_call_fold_contacts(piece);
     restore->call = call;
     restore->has_account = !piece->is_new || request->is_dry_run;
     restore->refused = arena_zeroed(
@@ -267,7 +300,7 @@ static void admin_xep0227_restore(struct rpc_call *call,
     for (size_t i = 0; i < piece->refused_count; i++)
         restore->refused[restore->refused_count++] = piece->refused[i];
     while (request->is_dry_run && restore->next < piece->command_count)
-        restore->taken += xep0227_call_is_item(piece->commands[restore->next++]);
+        restore->taken += xep0227_call_item_count(piece->commands[restore->next++]);
     xep0227_call_continue(restore);
 }
 

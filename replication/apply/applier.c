@@ -283,10 +283,23 @@ static void applier_dispatch_contact_group(struct apply *a, const Store__Contact
         apply_contact_group_change(a, c);
 }
 
+static void applier_put_user(struct apply *a, const Store__UserPut *c)
+{
+    for (size_t i = 0; i < c->n_contacts; i++)
+        if (c->mode != STORE__USER_PUT__MODE__CREATE ||
+            !apply_roster_is_good_put(c->user, c->contacts[i])) {
+            apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED);
+            return;
+        }
+    apply_users_put(a, c);
+    if (a->result->outcome == STORE__RESULT__OUTCOME__DONE)
+        apply_roster_fill(a, c);
+}
+
 static void applier_dispatch_directory(struct apply *a, const Store__Command *c)
 {
     if (c->body_case == STORE__COMMAND__BODY_USER_PUT)
-        apply_users_put(a, c->user_put);
+        applier_put_user(a, c->user_put);
     else if (c->body_case == STORE__COMMAND__BODY_USER_REMOVE)
         apply_removal_remove_user(a, c->user_remove);
     else if (c->body_case == STORE__COMMAND__BODY_REMOVAL_CHANGE)

@@ -13,6 +13,7 @@ static const struct command_level_rule level_rules[] = {
     {STORE__COMMAND__BODY_MESSAGE_PUT, &store__message_put__descriptor, "original_us", 1},
     {STORE__COMMAND__BODY_USER_PUT, &store__user_put__descriptor, "upgrade_of", 1},
     {STORE__COMMAND__BODY_USER_IMPORT, &store__user_put__descriptor, "upgrade_of", 1},
+    {0, &store__user_put__descriptor, "contacts", 4},
     {STORE__COMMAND__BODY_MESSAGE_PUT, &store__message_put__descriptor, "spooled", 1},
     {STORE__COMMAND__BODY_ROOM_CHANGE, &store__room_change__descriptor, "vcard", 1},
     {STORE__COMMAND__BODY_SUBSCRIBE, &store__subscribe__descriptor, "is_denial_omitted", 1},

@@ -80,6 +80,7 @@ enum {
     LEVEL_GRACE = 4,           /* deletion in two steps */
     LEVEL_COMPONENT_ROOMS = 4, /* components use the commands of federation, and upload */
     LEVEL_WEBHOOKS = 4,
+    LEVEL_IMPORTED_ROSTERS = 4, /* in the entry that creates the user */
     LEVEL_PRECONDITIONS = 4,
     LEVEL_OWNERS_LEAVE = 4, /* unregistering from a room ends any affiliation */
     LEVEL_RECENT_ANNOUNCEMENTS = 4,

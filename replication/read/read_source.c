@@ -38,7 +38,7 @@ static Store__SourceRow *source_read_row(const struct statedb_view *view,
     row->key.len = key.size;
     row->values = arena_zeroed(arena, (capacity + 1) * sizeof(*row->values));
     read_source_key(&key, KEYSPACE_GROUP, row);
-    const int rc = statedb_get(view, KEYSPACE_MENTIONS, strbuf_span(&key), &value);
+    const int rc = !view ? 0 : statedb_get(view, KEYSPACE_MENTIONS, strbuf_span(&key), &value);
     if (rc != 1)
         return rc == 0 ? row : NULL;
     READ_OWNED Store__SourceRow *stored =

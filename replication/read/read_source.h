@@ -27,7 +27,8 @@ void read_source_key(struct strbuf *key, uint32_t group, const Store__SourceRow 
 uint64_t read_source_digest(struct span text);
 
 /* A copy of the row in the arena, with its key and space for `capacity` values, of which it has
- * no more. If none is stored, it has no date and no values. NULL after an error. */
+ * no more. If none is stored, it has no date and no values. NULL after an error. A NULL view
+ * has no rows. */
 Store__SourceRow *read_source(const struct statedb_view *view, enum keyspace_source kind,
                               const char *owner, const char *item, size_t capacity,
                               struct arena *arena);

@@ -194,13 +194,14 @@ static void order_merge(struct row_table_order *o)
     struct row_table_row **late = mem_resized(NULL, late_count, sizeof(struct row_table_row *));
     memcpy(late, o->rows + o->sorted_count, late_count * sizeof(struct row_table_row *));
     qsort(late, late_count, sizeof(struct row_table_row *), compare_places);
-    size_t left = o->sorted_count;
-    size_t to = o->count;
-    for (size_t i = late_count; i > 0;) { /* merge in place, from the end */
-        if (left > 0 && row_compare(o->rows[left - 1], late[i - 1]) > 0)
-            o->rows[--to] = o->rows[--left];
-        else
-            o->rows[--to] = late[--i];
+    /* From the end, in place. A comparison misses the CPU's cache, and moving pointers does
+     * not. */
+    for (size_t i = late_count; i > 0; i--) {
+        const size_t at = order_below(o, row_table_key(late[i - 1]));
+        memmove(o->rows + at + i, o->rows + at,
+                (o->sorted_count - at) * sizeof(struct row_table_row *));
+        o->rows[at + i - 1] = late[i - 1];
+        o->sorted_count = at;
     }
     free(late);
     o->sorted_count = o->count;

@@ -45,7 +45,8 @@ static Store__RosterRow *import_contact(struct xep0227_import *in, const struct 
     }
     Store__RosterRow *row = arena_zeroed(in->arena, sizeof(*row)), *stored = NULL;
     store__roster_row__init(row);
-    if (in->view && read_roster_item(in->view, span_text(in->user), contact, &stored) == 1) {
+    if (in->view && !in->is_new &&
+        read_roster_item(in->view, span_text(in->user), contact, &stored) == 1) {
         *row = *stored;
         row->base.n_unknown_fields = 0;
         row->name = import_output_text(in, span_text(stored->name));

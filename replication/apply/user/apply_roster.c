@@ -86,22 +86,18 @@ void apply_roster_set(struct apply *a, const Store__RosterSet *c)
     roster_side_save(a, &s);
 }
 
-void apply_roster_put(struct apply *a, const Store__RosterPut *c)
+bool apply_roster_is_good_put(const char *user, const Store__RosterPut *c)
 {
-    const struct span user = span_text(c->user), contact = span_text(c->contact);
     const Store__RosterRow *row = c->row;
+    return apply_is_bare(span_text(user)) && strcmp(user, c->contact) != 0 && row &&
+           roster_is_good_item(c->contact, row->name, row->groups, row->n_groups);
+}
 
-    if (!apply_is_bare(user) || span_equal(user, contact) || !row ||
-        !roster_is_good_item(c->contact, row->name, row->groups, row->n_groups)) {
-        apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED);
-        return;
-    }
-    if (!apply_has_user(a, user)) {
-        apply_outcome(a, STORE__RESULT__OUTCOME__NOT_FOUND);
-        return;
-    }
-    struct roster_side s = roster_side_load(a, user, contact);
-    s.row = *row;
+static struct roster_side roster_imported(struct apply *a, struct span user,
+                                          const Store__RosterPut *c)
+{
+    struct roster_side s = roster_side_load(a, user, span_text(c->contact));
+    s.row = *c->row;
     s.is_touched = true;
     /* An export also has the subscriptions that a directory group supplies. */
     if (roster_side_strip(a, &s) && s.row.n_groups == 0 && s.supplied.is_to) {
@@ -109,6 +105,37 @@ void apply_roster_put(struct apply *a, const Store__RosterPut *c)
         s.row = s.before;
         s.row.name = name;
     }
+    return s;
+}
+
+void apply_roster_fill(struct apply *a, const Store__UserPut *c)
+{
+    const struct span name = span_text(c->user);
+    for (size_t i = 0; i < c->n_contacts; i++) {
+        struct roster_side s = roster_imported(a, name, c->contacts[i]);
+        s.is_silent = true;
+        if (s.row.is_listed)
+            s.row.index = a->index;
+        roster_side_save(a, &s);
+    }
+    Store__UserRow *user = c->n_contacts ? apply_user(a, name) : NULL;
+    if (user) {
+        user->roster_index = a->index;
+        apply_user_put(a, name, user);
+    }
+}
+
+void apply_roster_put(struct apply *a, const Store__RosterPut *c)
+{
+    if (!apply_roster_is_good_put(c->user, c)) {
+        apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED);
+        return;
+    }
+    if (!apply_has_user(a, span_text(c->user))) {
+        apply_outcome(a, STORE__RESULT__OUTCOME__NOT_FOUND);
+        return;
+    }
+    struct roster_side s = roster_imported(a, span_text(c->user), c);
     if (!roster_side_has_space(a, &s, c->items_max)) {
         apply_refuse(a, REFUSAL_OVER_QUOTA);
         return;

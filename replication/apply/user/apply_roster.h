@@ -34,3 +34,9 @@ void apply_roster_rename_own(struct apply *a, struct span from, struct span to);
 /* Level 2. The directory's name for a contact has changed. Pushes the items that have no name
  * of their own, and gives their rosters a new version. */
 void apply_roster_name_changed(struct apply *a, struct span contact);
+
+bool apply_roster_is_good_put(const char *user, const Store__RosterPut *c);
+
+/* Stores the good contacts of a user whom this entry has created. That user has no session yet,
+ * so they need no rows in the change feed. */
+void apply_roster_fill(struct apply *a, const Store__UserPut *c);
