@@ -49,6 +49,8 @@ static void add_escaped(struct strbuf *out, struct span text,
     size_t done = 0;
     for (size_t i = 0; i < text.size; i++) {
         const unsigned char byte = (unsigned char)text.ptr[i];
+        if ((byte > ESCAPED_MAX && byte < 0x80) || (byte > '\'' && byte < '<'))
+            continue; /* letters, digits and the punctuation of addresses */
         if (byte >= 0x80) {
             uint32_t c = 0;
             const size_t size = utf8_char_size(span_from(text, i), &c);

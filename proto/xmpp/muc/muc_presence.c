@@ -1,12 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "proto/xmpp/muc/muc_presence.h"
 
+#include <openssl/evp.h>
+#include <openssl/sha.h>
+#include <stdlib.h>
+
 #include "base/util/base64.h"
 #include "base/util/cleanup.h"
 #include "base/util/decimal.h"
 #include "base/util/err.h"
 #include "base/util/strbuf.h"
-#include "proto/auth/scram_verifier.h"
 #include "proto/xmpp/core/stanza_error.h"
 #include "proto/xmpp/core/xmpp_ns.h"
 #include "proto/xmpp/core/xmpp_time.h"
@@ -108,16 +111,35 @@ void muc_presence_add_id(struct arena *arena, struct xml_node *stanza, struct sp
                  "id", occupant_id);
 }
 
+static void muc_presence_hash(EVP_MD_CTX *context, struct span first, struct span second,
+                              uint8_t *out)
+{
+    if (!EVP_DigestUpdate(context, first.ptr, first.size) ||
+        !EVP_DigestUpdate(context, second.ptr, second.size) ||
+        !EVP_DigestFinal_ex(context, out, NULL) || !EVP_DigestInit_ex2(context, NULL, NULL))
+        abort(); /* out of memory */
+}
+
+/* HMAC-SHA-256 (RFC 2104) with the secret's hash as its key. Every presence in a room needs
+ * one, and OpenSSL's HMAC() spends most of its time on looking up algorithms. */
 struct span muc_presence_occupant_id(struct arena *arena, struct span secret,
                                      struct span address)
 {
-    uint8_t key[SCRAM_VERIFIER_KEY_MAX], mac[SCRAM_VERIFIER_KEY_MAX];
+    uint8_t inner[SHA256_CBLOCK] = {0}, outer[SHA256_CBLOCK], mac[SHA256_DIGEST_LENGTH];
     struct strbuf text = {0};
+    EVP_MD_CTX *context = EVP_MD_CTX_new();
 
-    /* Hash the secret, since the HMAC function takes a key of fixed size. */
-    scram_verifier_hash(SCRAM_VERIFIER_SHA_256, secret, key);
-    scram_verifier_hmac(SCRAM_VERIFIER_SHA_256, key, address, mac);
-    base64_encode(&text, span_of(mac, scram_verifier_key_size(SCRAM_VERIFIER_SHA_256)));
+    if (!context || !EVP_DigestInit_ex2(context, EVP_sha256(), NULL))
+        abort(); /* out of memory */
+    muc_presence_hash(context, secret, SPAN(""), inner);
+    for (size_t i = 0; i < sizeof(inner); i++) {
+        outer[i] = inner[i] ^ 0x5c;
+        inner[i] ^= 0x36;
+    }
+    muc_presence_hash(context, span_of(inner, sizeof(inner)), address, mac);
+    muc_presence_hash(context, span_of(outer, sizeof(outer)), span_of(mac, sizeof(mac)), mac);
+    EVP_MD_CTX_free(context);
+    base64_encode(&text, span_of(mac, sizeof(mac)));
     const struct span id = arena_copy(arena, strbuf_span(&text));
     strbuf_done(&text);
     return id;
