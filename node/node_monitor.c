@@ -17,6 +17,7 @@ enum {
     WATCH_TURN_MS = 1000,
     /* Seconds until a stalled loop is logged and the watchdog is no longer fed. */
     WATCH_STUCK_TURNS = 5,
+    WATCH_STARVED_TURNS = 120,     /* so long, a writer that only lacks CPU has no hung disk */
     WATCH_CERTIFICATE_TURNS = 5,   /* seconds between checks of the files */
     WATCH_TICKET_TURNS = 12 * 3600 /* a key is current this long, then valid as long again */
 };
@@ -33,7 +34,7 @@ enum { WATCH_SIGNALS = COUNT_OF(watch_signals) };
 struct watched_loop {
     struct loop *loop;
     uint64_t beat;
-    unsigned stalled_turns, limit_turns;
+    unsigned stalled_turns, starved_turns, limit_turns;
     bool is_writer;
 };
 
@@ -69,6 +70,13 @@ static bool watch_loops_turn(struct node_monitor *watch)
     for (size_t i = 0; i < watch->loop_count; i++) {
         struct watched_loop *l = &watch->loops[i];
         const uint64_t beat = loop_beat(l->loop);
+        if (beat != l->beat) {
+            l->starved_turns = 0;
+        } else if (l->is_writer && l->stalled_turns < l->limit_turns &&
+                   l->starved_turns < WATCH_STARVED_TURNS && loop_is_runnable(l->loop)) {
+            l->starved_turns++;
+            continue;
+        }
         l->stalled_turns = beat == l->beat ? l->stalled_turns + 1 : 0;
         l->beat = beat;
         if (l->stalled_turns == l->limit_turns)

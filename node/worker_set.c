@@ -271,6 +271,7 @@ int worker_set_open(struct worker_set *workers, const char *domain, struct strbu
         .node_epoch =
             status.epoch ? status.epoch : worker_set_next_epoch(workers, status.node_id),
         .is_epoch_assumed = status.epoch == 0,
+        .replication_loop = replica_loop(workers->config.replica),
         .loops = workers->loops,
         .worker_count = workers->count,
         .load_settings = worker_set_load_settings,

@@ -4,6 +4,7 @@
 #include "admin/core/admin_hooks.h"
 #include "admin/users/migration_absent.h"
 #include "base/event/loop.h"
+#include "base/event/work_window.h"
 #include "base/sys/monoclock.h"
 #include "base/util/mem.h"
 #include "cluster/services/config/cluster_settings.h"
@@ -20,7 +21,7 @@
 
 enum {
     MIGRATION_ITEMS_MAX = 5000,
-    MIGRATION_WINDOW = 64, /* commands in flight; users' commands wait behind them */
+    MIGRATION_COST = 250, /* of a command in flight, as in work_window.h */
     /* Work after which other calls get a turn. A shorter one would wait for the timer. */
     MIGRATION_TURN_MS = WHEEL_GRAIN_MS + 1,
     MIGRATION_IDLE_MS = 10000,
@@ -30,6 +31,9 @@ struct migration_module {
     struct services_context *services;
     struct admin_migration_starts starts;
     struct wheel_timer idle;
+    struct work_window window; /* users' commands wait behind those in flight */
+    uint64_t probed_us,
+        fastest_us; /* when a commit last served as its probe; the shortest one */
     size_t call_count;
     bool is_closed;
 };
@@ -47,6 +51,7 @@ struct migration_call {
 };
 
 struct migration_step {
+    uint64_t sent_us;
     struct migration_call *owner;
     Admin__MigrationResult *result;
 };
@@ -89,11 +94,25 @@ static void migration_forget(struct wheel_timer *timer, void *arg)
 
 static void migration_continue(struct migration_call *m);
 
+/* What a commit takes beyond the shortest one was spent in queues. A user's message passes
+ * those twice, with its send mark. */
+static void migration_adapt_window(struct migration_module *module, uint64_t sent_us)
+{
+    if (sent_us < module->probed_us)
+        return;
+    module->probed_us = monoclock_us();
+    const uint64_t took_us = module->probed_us - sent_us;
+    module->fastest_us =
+        module->fastest_us ? MIN(module->fastest_us + took_us / 1000, took_us) : took_us;
+    work_window_probed(&module->window, 0, 2 * (took_us - module->fastest_us));
+}
+
 static void migration_applied(int rc, const Store__Result *result, void *arg)
 {
     const struct migration_step *step = arg;
     struct migration_call *m = step->owner;
     m->pending--;
+    migration_adapt_window(m->module, step->sent_us);
     if (rc < 0) {
         m->rc = rc;
     } else if (result->outcome == STORE__RESULT__OUTCOME__DUPLICATE) {
@@ -114,6 +133,7 @@ static void migration_propose_next(struct migration_call *m)
     struct migration_step *step = arena_zeroed(state->arena, sizeof(*step));
 
     step->owner = m;
+    step->sent_us = monoclock_us();
     step->result = state->result = arena_zeroed(state->arena, sizeof(*state->result));
     admin__migration_result__init(state->result);
     state->view = replica_view(services->replica);
@@ -133,9 +153,10 @@ static void migration_continue(struct migration_call *m)
     struct loop *loop = services_context_of(m->call)->loop;
     const uint64_t until_ms = monoclock_ms() + MIGRATION_TURN_MS;
 
+    work_window_advance(&m->module->window, loop_now_ms(loop), 0);
     m->is_proposing = true;
     while (m->rc == 0 && !m->is_paused && m->answer.n_results < m->item_count &&
-           m->pending < MIGRATION_WINDOW) {
+           m->pending * MIGRATION_COST < m->module->window.size) {
         migration_propose_next(m);
         m->is_paused = monoclock_ms() >= until_ms;
         if (m->is_paused)

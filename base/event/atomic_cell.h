@@ -26,7 +26,7 @@ static inline void atomic_cell_set(struct atomic_cell *c, uint64_t value)
 /* Returns the sum. */
 static inline uint64_t atomic_cell_raise(struct atomic_cell *c, uint64_t number)
 {
-    return atomic_fetch_add_explicit(&c->value, number, memory_order_relaxed) + number;
+    return atomic_fetch_add_explicit(&c->value, number, memory_order_acq_rel) + number;
 }
 
 static inline void atomic_cell_lower(struct atomic_cell *c, uint64_t number)

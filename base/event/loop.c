@@ -5,7 +5,9 @@
 #include <pthread.h>
 #include <signal.h>
 #include <stdatomic.h>
+#include <stdio.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #include "base/event/loop_notify.h"
 #include "base/sys/failed_read.h"
@@ -43,6 +45,7 @@ struct loop {
     struct wheel *wheel;
     struct message_queue local;
     struct message_queue at_end;
+    struct message_queue next_turn, after_poll;
     size_t local_count; /* local messages queued by loop_post() */
     size_t capacity;
     void *owner;
@@ -54,6 +57,7 @@ struct loop {
     char name[16];
 
     atomic_bool is_stopping;
+    atomic_int thread_id;
     atomic_uint_fast64_t turn_count;
 };
 
@@ -72,6 +76,15 @@ static struct message *local_queue_take(struct message_queue *q)
     q->head = NULL;
     q->tail = &q->head;
     return batch;
+}
+
+static void local_queue_move(struct message_queue *to, struct message_queue *from)
+{
+    if (!from->head)
+        return;
+    *to->tail = from->head;
+    to->tail = from->tail;
+    (void)local_queue_take(from);
 }
 
 static void local_queue_deliver(struct message_queue *q, void *owner)
@@ -159,7 +172,11 @@ static void loop_finish_turn(struct loop *loop)
 
 static void loop_before_poll(uv_prepare_t *prepare)
 {
-    loop_finish_turn(prepare->data);
+    struct loop *loop = prepare->data;
+    loop_finish_turn(loop);
+    local_queue_move(&loop->after_poll, &loop->next_turn);
+    if (loop->after_poll.head)
+        (void)uv_idle_start(&loop->idle, loop_idle_passed);
     failed_read_clear();
     loop_notify_make_rings();
 }
@@ -168,6 +185,11 @@ static void loop_after_poll(uv_check_t *check)
 {
     struct loop *loop = check->data;
     atomic_fetch_add_explicit(&loop->turn_count, 1, memory_order_relaxed);
+    loop_finish_turn(loop);
+    if (!loop->after_poll.head)
+        return;
+    loop_notify_make_rings(); /* other threads need not wait for what follows */
+    local_queue_move(&loop->local, &loop->after_poll);
     loop_finish_turn(loop);
 }
 
@@ -233,6 +255,8 @@ int loop_new(const char *name, size_t mailbox_capacity, struct loop **ret_loop)
     loop_open_handles(loop);
     loop->local.tail = &loop->local.head;
     loop->at_end.tail = &loop->at_end.head;
+    loop->next_turn.tail = &loop->next_turn.head;
+    loop->after_poll.tail = &loop->after_poll.head;
     loop->capacity = mailbox_capacity;
     loop->stop = (struct message){.deliver = loop_stopped, .discard = loop_stop_discarded};
     (void)strncpy(loop->name, name, sizeof(loop->name) - 1);
@@ -300,10 +324,12 @@ void loop_run(struct loop *loop)
 {
     struct loop *outer = loop_of_thread;
     loop_of_thread = loop;
+    atomic_store(&loop->thread_id, gettid());
     loop_notify_hold_rings(true);
     do {
         (void)uv_run(&loop->uv, UV_RUN_DEFAULT);
         loop_finish_turn(loop); /* work queued by the last close callbacks */
+        local_queue_move(&loop->local, &loop->next_turn);
     } while (uv_loop_alive(&loop->uv) || loop->local.head || loop->at_end.head);
     loop_end(loop);
     loop_notify_hold_rings(outer != NULL);
@@ -334,6 +360,7 @@ void loop_free(struct loop *loop)
         loop_end(loop);
     local_queue_discard(&loop->local);
     local_queue_discard(&loop->at_end);
+    local_queue_discard(&loop->next_turn);
     if (loop->scratch)
         loop->scratch_release(loop->scratch);
     const int rc = uv_loop_close(&loop->uv);
@@ -357,13 +384,6 @@ struct wheel *loop_wheel(struct loop *loop)
 uint64_t loop_now_ms(const struct loop *loop)
 {
     return uv_now(&loop->uv) + loop->asleep_ms;
-}
-
-uint64_t loop_worked_us(void)
-{
-    struct timespec worked = {0};
-    (void)clock_gettime(CLOCK_THREAD_CPUTIME_ID, &worked);
-    return (uint64_t)worked.tv_sec * 1000000 + (uint64_t)worked.tv_nsec / 1000;
 }
 
 struct loop *loop_current(void)
@@ -403,6 +423,11 @@ void loop_at_turn_end(struct loop *loop, struct message *m)
     local_queue_push(&loop->at_end, m);
 }
 
+void loop_next_turn(struct loop *loop, struct message *m)
+{
+    local_queue_push(&loop->next_turn, m);
+}
+
 void loop_drain(struct loop *loop)
 {
     mailbox_drain(loop->mailbox);
@@ -411,6 +436,19 @@ void loop_drain(struct loop *loop)
 uint64_t loop_beat(const struct loop *loop)
 {
     return atomic_load_explicit(&loop->turn_count, memory_order_relaxed);
+}
+
+bool loop_is_runnable(const struct loop *loop)
+{
+    char text[64];
+    (void)snprintf(text, sizeof(text), "/proc/self/task/%d/stat",
+                   atomic_load(&loop->thread_id));
+    FILE *file = fopen(text, "re");
+    if (!file)
+        return false;
+    const bool is_runnable = fgets(text, sizeof(text), file) && strstr(text, ") R ");
+    (void)fclose(file);
+    return is_runnable;
 }
 
 void *loop_scratch(const struct loop *loop)

@@ -60,9 +60,6 @@ static inline void loop_timer_after(struct loop *loop, struct wheel_timer *t, ui
     wheel_set(loop_wheel(loop), t, loop_now_ms(loop) + delay_ms);
 }
 
-/* CPU time that the calling thread has used, in us. */
-uint64_t loop_worked_us(void);
-
 /* The loop that runs on the calling thread, or NULL. */
 struct loop *loop_current(void);
 
@@ -80,12 +77,19 @@ void loop_later(struct loop *loop, struct message *m);
 /* Own thread: runs m when the local queue is empty, before the loop sleeps or polls. */
 void loop_at_turn_end(struct loop *loop, struct message *m);
 
+/* Own thread: runs m after the next poll, which does not block, and after all that the poll
+ * causes. Long work continues this way. */
+void loop_next_turn(struct loop *loop, struct message *m);
+
 /* Own thread, at the end of an iteration: delivers what other threads have posted so far. A
  * caller that then reads shared state has seen every message sent before that state was set. */
 void loop_drain(struct loop *loop);
 
 /* Any thread: a counter that advances at least once a second while the loop is healthy. */
 uint64_t loop_beat(const struct loop *loop);
+
+/* Any thread: whether its thread runs or waits for a core, and so not for a disk or a lock. */
+bool loop_is_runnable(const struct loop *loop);
 
 /* Own thread: a per-loop pointer for base/net/bytestream.c; released with the loop. */
 void *loop_scratch(const struct loop *loop);

@@ -25,6 +25,8 @@ int im_lifecycle_open_worker(struct im *im, unsigned index)
 {
     struct im_worker *w = im->workers[index];
     const unsigned count = w->im->config.worker_count;
+    scheduler_open(w);
+    output_batch_open(w);
     group_push_open(w);
     room_status_open(w);
     feed_load_settings(w);
@@ -94,6 +96,7 @@ static void im_worker_closed(struct message *m, void *owner)
     live_send_done(&w->live_send);
     live_receive_done(&w->live_receive);
     trace_done(w);
+    strbuf_done(&w->wire);
     spool_backlog_done(&w->backlog);
     free(w->outboxes);
     w->outboxes = NULL;
@@ -128,7 +131,9 @@ void im_lifecycle_close_worker(struct im *im, unsigned index, void (*closed)(voi
     w->closing.discard = im_worker_close_discard;
     w->closed = closed;
     w->closed_arg = arg;
+    scheduler_close(w);
     w->is_closing = true;
+    output_batch_close(w);
     feed_close(&w->feed);
     publication_close(w);
     temporary_presence_close(w);

@@ -33,6 +33,7 @@ from jobs import document
 from nodes import GROUP, Nodes
 from people import bare
 from postgresql import PostgreSQL
+from released import PREVIOUS, released_build
 from server import DOMAIN, Cluster, Server
 from wire import CLIENT, signed_in
 
@@ -83,6 +84,20 @@ def make_load(nodes: Nodes) -> Load:
     return Load(Room(first.folder, first.build, first.pki / "ca.pem"), machine.CORES)
 
 
+def released_p99_ms(options: argparse.Namespace) -> float:
+    """Other users' p99 while the last release migrates the same messages."""
+    build = released_build(PREVIOUS, True)
+    with contextlib.closing(Nodes(3, lambda _: None, options.users, build=build)) as nodes:
+        node, users = nodes.leader(), list(accounts.names(options.users))
+        node.add_users(*bystanders.USERS)
+        file = write_jm(node.folder / "jm.txt", users, range(options.messages))
+        os.sync()
+        with bystanders.watching(nodes.nodes) as busy:
+            migrate(node, file, options.messages)
+        nodes.kill()
+    return float(busy["p99_ms"])
+
+
 def part_load(options: argparse.Namespace) -> None:
     users, count = list(accounts.names(options.users)), options.messages
     delta = count // 100
@@ -115,6 +130,9 @@ def part_load(options: argparse.Namespace) -> None:
     target("the rate, against chat", rate / chat_rate, 0.7, detail, at_least=True)
     detail = f"{busy['p99_ms']:.1f} against {quiet['p99_ms']:.1f} ms"
     target("other users' p99, against its quiet value", busy["p99_ms"] / quiet["p99_ms"], 3, detail)
+    before_ms = released_p99_ms(options)
+    detail = f"{busy['p99_ms']:.1f} against {before_ms:.1f} ms"
+    target("other users' p99, against the last release", busy["p99_ms"] / before_ms, 0.3, detail)
     for name, took in (("dumped by date", later_s), ("in a whole dump", whole_s)):
         detail = f"{took:.2f} against {first_s:.1f} s"
         target(f"a delta of 1 %, {name}, against the first run", took / first_s, 0.1, detail)

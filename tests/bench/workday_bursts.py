@@ -35,7 +35,9 @@ def largest_mb(pids: list[int]) -> float:
 
 
 @contextlib.contextmanager
-def watched(cluster: Any, first: int, figures: Figures, victim: Any = None) -> Iterator[None]:
+def watched(
+    cluster: Any, first: int, figures: Figures, victim: Any = None, rate: int = BYSTANDER_RATE
+) -> Iterator[None]:
     """Adds the bystanders' latency, and the CPU and memory of all nodes but the victim."""
     ended = threading.Event()
     pids = [pid for pid in cluster.pids() if not victim or pid != victim.process.pid]
@@ -43,7 +45,7 @@ def watched(cluster: Any, first: int, figures: Figures, victim: Any = None) -> I
     go, phases = (cluster.load.place.folder / name for name in ("go", "bystanders"))
     go.touch()
     phases.unlink(missing_ok=True)
-    load: Figures = {"first": first, "users": BYSTANDERS, "rate": BYSTANDER_RATE, "watch": ""}
+    load: Figures = {"first": first, "users": BYSTANDERS, "rate": rate, "watch": ""}
     load |= {"address": ",".join(addresses), "go_file": go, "phase_file": phases}
     load |= {"seconds": LIMIT_S, "warmup": 0.2}
 

@@ -118,8 +118,7 @@ def a_working_day_and_a_large_room():
         return report
     report_of("befriend", "--group", GROUP)
     day = report_of("workday", "--group", GROUP, "--count", 4, "--sm", "on")
-    # A receipt and a marker arrive twice if their sender writes again before they are confirmed.
-    expect(4 <= day["chat_stanzas"] < 5 and day["room_stanzas"] == USERS, day)
+    expect(day["chat_stanzas"] == 4 and day["room_stanzas"] == USERS, day)
     expect(day["status_stanzas"] == GROUP + 8 * USERS, day)
     room = report_of("room", "--count", 2, "--rate", 100, "--sm", "on")
     expect(room["message_stanzas"] == USERS and room["fill_stanzas"] >= USERS * USERS, room)

@@ -80,6 +80,11 @@ struct loop *im_loop_of(struct im *im, struct span user)
     return im_worker_of(im, user)->loop;
 }
 
+struct im_worker *im_worker_at(const struct im *im, unsigned index)
+{
+    return im->workers[index];
+}
+
 struct loop *im_worker_loop(const struct im_worker *w)
 {
     return w->loop;

@@ -74,6 +74,7 @@ struct im_config {
     bool is_epoch_assumed; /* the node started without a quorum, so the log has no epoch yet */
     struct loop *const *loops; /* one per worker; borrowed until im_lifecycle_free() */
     unsigned worker_count;
+    struct loop *replication_loop; /* for load_probe.h; may be NULL */
     /* Fills in the current settings; called on each worker when it opens and whenever a
      * setting has changed. NULL: the defaults. */
     void (*load_settings)(struct im_settings *ret_settings, void *arg);
@@ -90,6 +91,7 @@ int im_new(const struct im_config *config, struct im **ret_im);
 /* The worker that serves a user, and its loop. Any thread. */
 struct im_worker *im_worker_of(struct im *im, struct span user);
 struct loop *im_loop_of(struct im *im, struct span user);
+struct im_worker *im_worker_at(const struct im *im, unsigned index);
 struct loop *im_worker_loop(const struct im_worker *w);
 struct im *im_worker_im(const struct im_worker *w);
 /* The current settings. Call on the worker's thread. */

@@ -24,6 +24,9 @@
 #include "node/im/remote/remote_call.h"
 #include "node/im/room/room_catchup.h"
 #include "node/im/room/room_table.h"
+#include "node/im/schedule/load_probe.h"
+#include "node/im/schedule/output_batch.h"
+#include "node/im/schedule/scheduler.h"
 #include "node/im/session/drain.h"
 #include "node/im/session/orphans.h"
 #include "node/im/spool/spool_backlog.h"
@@ -61,6 +64,10 @@ struct im_worker {
     struct hashmap remote_domains; /* reachable remote domains (remote_presence.h) */
     struct hashmap peers;          /* peer cluster id to its presence (remote_peer.h) */
     bool has_lost_remote_contact;  /* some of that presence may have to be withdrawn */
+    struct scheduler scheduler;
+    struct load_probe probe;
+    struct output_batch output;
+    struct strbuf wire; /* for rendering; kept between stanzas */
     struct feed feed;
     struct send_marks marks;
     struct progress progress;

@@ -17,6 +17,7 @@ struct presence *presence_new(const struct presence *fields)
                           fields->lang.size + fields->body.size + SPANS);
     *p = *fields;
     p->ref_count = 1;
+    p->rendering = NULL;
     char *at = (char *)(p + 1);
     at = span_place(at, &p->from);
     at = span_place(at, &p->to);
@@ -37,8 +38,10 @@ void presence_unref(struct presence *p)
     if (!p)
         return;
     assert(p->ref_count > 0);
-    if (--p->ref_count == 0)
-        free(p);
+    if (--p->ref_count > 0)
+        return;
+    free(p->rendering);
+    free(p);
 }
 
 static const char *const presence_temporary_names[] = {[PRESENCE_ORDINARY] = "",

@@ -41,7 +41,8 @@ struct presence {
     struct span id, lang;
     struct span body;   /* opaque payload */
     const char *reason; /* server-generated FAULT: static string, see frontend.h */
-    uint64_t stamp_us;  /* wall clock at receipt from the client; 0 if unknown */
+    struct packet_rendering *rendering; /* a cache that it owns; a copy does not inherit it */
+    uint64_t stamp_us; /* wall clock at receipt from the client; 0 if unknown */
 };
 
 /* Creates a presence with one reference. Copies the fields and spans of `fields`. */

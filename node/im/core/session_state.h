@@ -13,7 +13,10 @@
 #include "node/im/core/frontend.h"
 #include "node/im/core/live_session.h"
 #include "node/im/message/early_delivery.h"
+#include "node/im/message/receipt_filter.h"
 #include "node/im/presence/pep_notify.h"
+#include "node/im/schedule/output_batch.h"
+#include "node/im/schedule/scheduler.h"
 #include "node/im/session/session.h"
 #include "node/im/stream/fanout_limit.h"
 #include "node/im/stream/inbound_seq.h"
@@ -51,6 +54,8 @@ struct session {
 
     /* Output to the client. */
     struct outbound_queue outbound;
+    struct output_batch_place batch;
+    struct receipt_filter receipts;
     struct send_marks_reservation reservation;
     struct early_delivery early;
     struct pep_notify eventing;
@@ -76,6 +81,8 @@ struct session {
     struct session_request *resume; /* waits until all input has taken effect */
     struct message close_later;     /* scheduled close, after the current callback */
     struct session_ending *ending;  /* its SessionEnd; NULL before that is proposed */
+    struct scheduler_task expiry;   /* its resume window has ended */
+    uint32_t end_cost;              /* held in the scheduler until its SessionEnd is answered */
     enum session_end end;
     unsigned claim_count; /* claims in flight; not freed until they finish */
 
@@ -92,6 +99,7 @@ struct session {
     bool is_resuming; /* its claim is in flight; nothing else is proposed meanwhile */
     bool awaits_ack;  /* its queue stays frozen until its client answers (resumption.h) */
     bool is_ending;   /* no further input or output */
+    bool will_end;    /* session_will_end() */
     bool is_close_scheduled;
     bool is_orderly; /* closed by its client, so the last count is final */
     bool is_fenced;  /* the store rejects its commands */

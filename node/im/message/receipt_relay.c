@@ -68,14 +68,14 @@ static void receipt_relay_queue(struct im_worker *w, struct session *s, struct p
                                 const struct receipt_relay_origin *origin)
 {
     if (origin && s && receipt_relay_can_confirm(s)) {
-        session_output_receipt(s, p, origin);
+        session_output_receipt(s, p, wrap, origin);
         return;
     }
     if (origin)
         receipt_relay_answer(w, im_bare(p->from), origin, false);
     /* If only this session was asked, the stored receipt follows. */
     if (s && (!origin || origin->count > 1) && receipt_relay_has_room(s))
-        session_output_packet(s, p, wrap, false, false);
+        session_output_receipt(s, p, wrap, NULL);
 }
 
 static void receipt_relay_pass(struct im_worker *w, const struct live_session *to,
@@ -119,6 +119,7 @@ bool receipt_relay_fall_back(struct session *s)
         op->packet = packet_ref(msg->packet);
         memcpy(op->packet->sender_id, s->live.id, PACKET_SENDER_SIZE);
         op->packet->n = op->n;
+        op->is_reserve_decided = true; /* the recipient probably has it, and needs no number */
         actor_msg_free(STEAL(op->receipt));
         s->worker->uncommitted_count++;
         inbound_seq_wait(&s->inbound, op->n, op);

@@ -8,7 +8,8 @@
  *
  * It falls back to the log if no resumable, active client can take it, after
  * RECEIPT_RELAY_WAIT_MS, and as soon as a later stanza needs the log. All unconfirmed receipts
- * of the session then go there, in order, so they may arrive twice.
+ * of the session then go there, in order. receipt_filter.h keeps a session from getting both
+ * copies.
  *
  * Threads: the given worker, or the session's. */
 #pragma once

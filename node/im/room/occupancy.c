@@ -234,19 +234,23 @@ static const Store__FeedRow *occupancy_current(const struct im_worker *w,
     return &c->row;
 }
 
+/* Whether a later status of the occupant may replace the row in a session's backlog. */
+static bool occupancy_is_status(const Store__FeedRow *row)
+{
+    return row->kind == STORE__FEED_ROW__KIND__ROOM_OCCUPANT &&
+           row->room->cause == STORE__ROOM_EVENT__CAUSE__PRESENCE && !row->room->former_nick[0];
+}
+
 /* The packet borrows the row until occupancy_release(). */
 static struct packet *occupancy_packet(const struct im_worker *w, const Store__FeedRow *row,
-                                       struct occupancy_sight sight)
+                                       struct occupancy_sight sight, bool is_news)
 {
     CLEANUP(strbuf_done) struct strbuf subject = {0}, body = {0};
     const size_t size = store__feed_row__get_packed_size(row);
-    const bool is_news =
-        row->kind == STORE__FEED_ROW__KIND__ROOM_OCCUPANT && !sight.is_own && row->room;
-
-    if (is_news) { /* keyed by occupant, so that a backlog keeps only the newest presence */
-        const bool is_former = row->room->cause == STORE__ROOM_EVENT__CAUSE__RENAMED;
-        strbuf_printf(&subject, "%s/%s", row->user,
-                      is_former ? row->room->former_nick : row->room->occupant->nick);
+    if (is_news) {
+        strbuf_add_text(&subject, row->user);
+        strbuf_add_byte(&subject, '/');
+        strbuf_add_text(&subject, row->room->occupant->nick);
     }
     store__feed_row__pack(row, (uint8_t *)strbuf_reserve(&body, size));
     struct packet *p =
@@ -279,7 +283,7 @@ void occupancy_notify(const struct occupancy *at, const Store__FeedRow *row)
 
     if (occupancy_is_concealed(row) && !sight.is_own)
         return;
-    struct packet *p = occupancy_packet(w, occupancy_current(w, row, &current), sight);
+    struct packet *p = occupancy_packet(w, occupancy_current(w, row, &current), sight, false);
     session_output_packet(at->session, p, PACKET_WRAP_NONE, false, false);
     occupancy_release(p);
 }
@@ -342,7 +346,7 @@ static void occupancy_send_all(const struct im_worker *w, const struct occupancy
             (row->kind == STORE__FEED_ROW__KIND__ROOM_AFFILIATED && !sight.is_address_shown))
             continue;
         if (!*p)
-            *p = occupancy_packet(w, row, sight);
+            *p = occupancy_packet(w, row, sight, !sight.is_own && occupancy_is_status(row));
         (*p)->is_shared = true;
         session_output_packet(at->session, *p, PACKET_WRAP_NONE, false, false);
     }

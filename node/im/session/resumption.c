@@ -68,6 +68,7 @@ static void resumption_complete(struct session *s)
         return;
     }
     wheel_cancel(loop_wheel(s->worker->loop), &s->timer);
+    scheduler_cancel(s->worker, &s->expiry);
     s->frontend = r->frontend;
     s->attached_ms = im_worker_now_ms(s->worker);
     s->arg = r->arg;
@@ -426,6 +427,7 @@ static void resumption_here(struct session_request *r, struct session *s)
         former->ended(former_arg, SESSION_END_RESUMED);
     }
     wheel_cancel(loop_wheel(r->worker->loop), &s->timer);
+    scheduler_cancel(s->worker, &s->expiry);
     progress_flush_session(s);
     s->is_resuming = true;
     s->claim_count++;
@@ -460,6 +462,8 @@ static void resumption_look(struct session_request *r)
         claim_answer_later(r);
         return;
     }
+    if (s && s->will_end)
+        session_teardown_end(STEAL(s), SESSION_END_CLOSED);
     if (s && resumption_has_moved(s)) {
         session_teardown_moved(s);
         s = NULL;

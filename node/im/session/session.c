@@ -54,6 +54,15 @@ void session_detach(struct session *s)
     session_teardown_detach(s);
 }
 
+void session_will_end(struct session *s, bool is_orderly)
+{
+    s->will_end = true;
+    outbound_queue_freeze(&s->outbound);
+    s->is_orderly = is_orderly;
+    if (receipt_relay_fall_back(s))
+        session_input_pump(s);
+}
+
 void session_close(struct session *s)
 {
     session_teardown_close(s);
@@ -398,6 +407,15 @@ void session_refused(struct session *s, uint64_t seq, bool is_first)
 uint64_t session_sent(const struct session *s)
 {
     return s->outbound.written_seq;
+}
+
+size_t session_unfinished(const struct session *s, size_t most)
+{
+    size_t count = 0;
+    for (const struct pending_op *op = TAILQ_FIRST(&s->ops); op && count < most;
+         op = TAILQ_NEXT(op, entry))
+        count += op->packet || (op->command && !pending_op_room(op));
+    return count;
 }
 
 size_t session_unacked(const struct session *s)

@@ -95,6 +95,9 @@ void session_detach(struct session *s);
  * afterwards, and the front end gets no further callbacks. */
 void session_close(struct session *s);
 
+/* Its connection is gone, and its end waits in the scheduler. Nothing more is written. */
+void session_will_end(struct session *s, bool is_orderly);
+
 /* ---- Accessors ------------------------------------------------------------------------- */
 
 struct span session_user(const struct session *s); /* bare JID */
@@ -197,6 +200,9 @@ void session_refused(struct session *s, uint64_t seq, bool is_first);
 
 /* Stanzas written and not acknowledged. */
 size_t session_unacked(const struct session *s);
+
+/* Counts its uncommitted messages and requests, up to `most`. */
+size_t session_unfinished(const struct session *s, size_t most);
 /* Stanzas written since stream management was enabled. */
 uint64_t session_sent(const struct session *s);
 

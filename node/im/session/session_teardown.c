@@ -46,6 +46,7 @@ void session_teardown_free(struct session *s)
         LIST_REMOVE(s, leaving);
     wheel_cancel(loop_wheel(w->loop), &s->timer);
     fanout_limit_done(s);
+    scheduler_committed(w, s->end_cost);
     progress_forget(s);
     inbound_seq_done(&s->inbound);
     outbound_queue_done(&s->outbound);
@@ -147,6 +148,7 @@ static bool session_teardown_unload(struct session *s)
     send_marks_unreserve(s);
     struct outbound_queue_item *items = outbound_queue_take_all(&s->outbound);
     bool is_any_free = early_delivery_done(s);
+    is_any_free = receipt_filter_done(s) || is_any_free;
     while (items) {
         struct outbound_queue_item *item = items;
         items = item->next;
@@ -196,6 +198,11 @@ static void session_teardown_leave(struct session *s, enum session_end why)
     s->is_resuming = false;
     hold_queue_stop_sending(s);
     session_input_abandon(s);
+    output_batch_forget(s);
+    scheduler_cancel(w, &s->expiry);
+    for (const struct occupancy *at = s->occupancies; at; at = at->next_entered)
+        s->end_cost += SCHEDULER_COST_LEAVE;
+    scheduler_hold(w, s->end_cost);
     occupancy_forget(s);
     im_worker_count(w, IM_GAUGE_SESSIONS, -1);
 }
@@ -292,10 +299,17 @@ void session_teardown_close(struct session *s)
 
 /* ---- Detached sessions ------------------------------------------------------------------ */
 
+static void session_teardown_expire(struct scheduler_task *task)
+{
+    session_teardown_end(CONTAINER_OF(task, struct session, expiry), SESSION_END_EXPIRED);
+}
+
 static void session_teardown_expired(struct wheel_timer *t, void *arg)
 {
+    struct session *s = arg;
     (void)t;
-    session_teardown_end(arg, SESSION_END_EXPIRED);
+    s->expiry.run = session_teardown_expire;
+    scheduler_submit(s->worker, &s->expiry, SCHEDULER_BACKGROUND);
 }
 
 void session_teardown_wait(struct session *s)
@@ -315,7 +329,7 @@ void session_teardown_detach(struct session *s)
     im_worker_count(s->worker, IM_GAUGE_DETACHED, 1);
     outbound_queue_freeze(&s->outbound);
     const bool is_provisional = s->live.epoch == 0; /* no node could resume it */
-    if (!s->is_resumable || !s->outbound.has_acks || is_provisional) {
+    if (!s->is_resumable || !s->outbound.has_acks || is_provisional || s->will_end) {
         session_teardown_end(s, SESSION_END_EXPIRED);
         return;
     }

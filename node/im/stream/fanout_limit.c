@@ -20,6 +20,7 @@ void fanout_limit_add(struct session *s, size_t count)
     const uint64_t now_ms = im_worker_now_ms(w);
     const uint32_t rate = w->settings.reach, burst = FANOUT_LIMIT_BURST_S * rate;
 
+    scheduler_charge(w, count * SCHEDULER_COST_RECIPIENT);
     if (r->bucket.at_ms == 0)
         r->bucket = (struct token_bucket){.left = burst, .at_ms = now_ms};
     const uint64_t wait_ms = token_bucket_charge(&r->bucket, rate, burst, count, now_ms);

@@ -5,7 +5,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/util/list.h"
 #include "base/util/mem.h"
+
+enum { NEWS_CHAINS_MIN = 64 };
 
 struct outbound_queue_item *outbound_queue_item_new(void)
 {
@@ -71,7 +74,7 @@ void outbound_queue_done(struct outbound_queue *o)
     outbound_queue_free_list(&o->sent);
     outbound_queue_free_list(&o->backlog);
     outbound_queue_free_list(&o->former);
-    hashmap_done(&o->news);
+    free((void *)o->news);
     memset(o, 0, sizeof(*o));
 }
 
@@ -105,13 +108,57 @@ static void outbound_queue_count(struct outbound_queue *o,
 
 /* ---- Backlog -------------------------------------------------------------------------- */
 
+static struct outbound_queue_item **news_chain(const struct outbound_queue *o, uint64_t hash)
+{
+    return &o->news[(hash >> 1) & (o->news_capacity - 1)];
+}
+
+static void news_link(struct outbound_queue *o, struct outbound_queue_item *item)
+{
+    item->next_news = *news_chain(o, item->subject_hash);
+    *news_chain(o, item->subject_hash) = item;
+}
+
+static void news_add(struct outbound_queue *o, struct outbound_queue_item *item)
+{
+    if (o->news_count++ == o->news_capacity) {
+        o->news_capacity = o->news_capacity ? o->news_capacity * 4 : NEWS_CHAINS_MIN;
+        free((void *)o->news);
+        o->news = (struct outbound_queue_item **)mem_zeroed(o->news_capacity, sizeof(void *));
+        for (struct outbound_queue_item *at = o->backlog.head; at && o->news_count > 1;
+             at = at->next)
+            if (at->subject_hash)
+                news_link(o, at);
+    }
+    news_link(o, item);
+}
+
+static void news_remove(struct outbound_queue *o, struct outbound_queue_item *item)
+{
+    if (!item->subject_hash)
+        return;
+    CHAIN_REMOVE(news_chain(o, item->subject_hash), item, next_news);
+    item->subject_hash = 0;
+    if (--o->news_count > 0)
+        return;
+    free((void *)o->news);
+    o->news = NULL;
+    o->news_capacity = 0;
+}
+
 /* Drops an older backlog item with the same key. */
 static void outbound_queue_merge(struct outbound_queue *o, struct span subject,
                                  struct outbound_queue_item *item)
 {
-    struct outbound_queue_item *former = hashmap_set(&o->news, subject, item);
+    item->subject_hash = hashmap_hash(subject) | 1;
+    news_add(o, item);
+    struct outbound_queue_item *former = item->next_news;
+    while (former && !(former->subject_hash == item->subject_hash &&
+                       span_equal(outbound_queue_subject(former), subject)))
+        former = former->next_news;
     if (!former)
         return;
+    news_remove(o, former);
     outbound_queue_unlink(&o->backlog, former);
     outbound_queue_count(o, former, false);
     outbound_queue_item_free(former);
@@ -165,7 +212,8 @@ void outbound_queue_add(struct outbound_queue *o, struct outbound_queue_item *it
         outbound_queue_merge(o, subject, item);
     outbound_queue_append(&o->backlog, item);
     item->number = ++o->added_count;
-    if (!item->can_wait)
+    if (!item->can_wait ||
+        (item->is_room && o->room_count > OUTBOUND_QUEUE_OTHERS_NUMBERED_MAX))
         o->released_to = item->number;
 }
 
@@ -182,9 +230,7 @@ static void outbound_queue_number(struct outbound_queue *o, struct outbound_queu
 {
     outbound_queue_unlink(&o->backlog, item);
     outbound_queue_uncount_groupchat(o, item);
-    const struct span subject = outbound_queue_subject(item);
-    if (!span_is_none(subject) && hashmap_find(&o->news, subject) == item)
-        hashmap_remove(&o->news, subject);
+    news_remove(o, item);
     item->seq = ++o->last_seq;
     if (item->message) {
         o->message_count++;
@@ -508,7 +554,7 @@ struct outbound_queue_item *outbound_queue_take_all(struct outbound_queue *o)
     while (o->backlog.head)
         outbound_queue_append(&all, outbound_queue_pop(&o->backlog));
     o->former = (struct outbound_queue_list){0};
-    hashmap_done(&o->news);
+    free((void *)o->news);
     const bool has_acks = o->has_acks;
     const bool has_marks = o->has_marks;
     const uint64_t acked_seq = o->acked_seq;

@@ -11,9 +11,10 @@
  * - At most OUTBOUND_QUEUE_MESSAGES_MAX messages and OUTBOUND_QUEUE_OTHERS_NUMBERED_MAX other
  * stanzas are numbered and unconfirmed. The rest wait in the backlog, in order.
  * - Deferrable stanzas are held for an inactive client (XEP-0352). An urgent stanza flushes
- *   everything queued before it.
- * - The backlog keeps only the newest presence per sender or occupant (occupancy.h), and the
- *   newest event per item (pep_notify.h).
+ *   everything queued before it. So does a long backlog of room events.
+ * - The backlog keeps only the newest status per sender or occupant (occupancy.h), and the
+ *   newest event per item (pep_notify.h). A room's join, leave or status code is never
+ * replaced.
  * - After a resume, stanzas that the client lacks are renumbered from its count and get new
  *   marks. */
 #pragma once
@@ -51,10 +52,12 @@ struct outbound_queue_limits {
 
 struct outbound_queue_item {
     struct outbound_queue_item *next, *previous;
-    uint64_t number;    /* insertion order */
-    uint64_t seq;       /* 0: in the backlog */
-    uint64_t message;   /* log index of an inbox row to delete on confirmation, or 0 */
-    uint64_t stored;    /* log index to load the packet from if packet is NULL, or 0 */
+    struct outbound_queue_item *next_news;
+    uint64_t subject_hash; /* 0: it is not in `news` */
+    uint64_t number;       /* insertion order */
+    uint64_t seq;          /* 0: in the backlog */
+    uint64_t message;      /* log index of an inbox row to delete on confirmation, or 0 */
+    uint64_t stored;       /* log index to load the packet from if packet is NULL, or 0 */
     uint64_t refused_n; /* of the client's stanza, for a bounce that is not in the log; or 0 */
     struct packet *packet;
     enum packet_wrap wrap;
@@ -66,11 +69,12 @@ struct outbound_queue_item {
     size_t change_size;
     char *wire; /* rendered bytes, or NULL */
     size_t wire_size;
-    size_t weight;                       /* bytes charged while unconfirmed */
-    uint64_t event_number;               /* PEP events only */
-    struct early_delivery_copy *early;   /* early copies only; owned by the session */
-    struct receipt_relay_origin *origin; /* a relayed receipt whose sender awaits an answer */
-    bool is_delayed;                     /* add a delay stamp */
+    size_t weight;                        /* bytes charged while unconfirmed */
+    uint64_t event_number;                /* PEP events only */
+    struct early_delivery_copy *early;    /* early copies only; owned by the session */
+    struct receipt_filter_entry *receipt; /* relayed receipts only; owned by the session */
+    struct receipt_relay_origin *origin;  /* a relayed receipt whose sender awaits an answer */
+    bool is_delayed;                      /* add a delay stamp */
     bool is_from_inbox; /* from the login flush: skip if another device has it */
     bool can_wait;      /* CSI may hold it */
     bool is_room;       /* a room event */
@@ -89,7 +93,10 @@ struct outbound_queue {
     struct outbound_queue_list backlog;    /* not numbered */
     struct outbound_queue_list former;     /* written before acknowledgements were enabled */
     struct outbound_queue_item *unwritten; /* first unwritten item in sent, or NULL */
-    struct hashmap news; /* presence sender or event item to its backlog item */
+    /* The backlog's replaceable items, chained by the hash of their sender or event item. It is
+     * freed when it is empty. */
+    struct outbound_queue_item **news;
+    uint32_t news_count, news_capacity;
     uint64_t last_seq, written_seq, acked_seq;
     size_t message_count; /* messages in sent */
     size_t unasked_count; /* messages in sent whose mark is not yet requested */

@@ -19,6 +19,7 @@ struct pending_op *pending_op_new(struct session *s, uint64_t n)
     op->session = s;
     op->worker = s->worker;
     op->n = n;
+    op->cost = scheduler_proposal_cost(s->worker);
     TAILQ_APPEND(&s->ops, op, entry);
     return op;
 }

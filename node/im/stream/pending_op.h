@@ -32,7 +32,8 @@ struct presence;
 enum { PENDING_OP_TAKERS_MAX = 4 }; /* further recipient sessions may see a message twice */
 
 struct pending_op {
-    struct proposal proposal;      /* for a command */
+    struct proposal proposal;
+    uint32_t cost; /* for scheduler_hold(); 0 for interactive work */ /* for a command */
     TAILQ_ENTRY(pending_op) entry; /* in the session's list, in arrival order */
     struct session *session;       /* NULL: the operation was freed while in flight */
     struct im_worker *worker;

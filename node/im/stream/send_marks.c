@@ -364,6 +364,8 @@ struct send_marks_mark send_marks_reserve(struct session *s, struct packet *p)
     struct send_marks_reservation *r = &s->reservation;
     struct send_marks_mark mark = {.epoch = s->live.epoch, .is_reserved = true};
     memcpy(mark.session_id, s->live.id, SESSION_ID_SIZE);
+    if (s->batch.list) /* only an empty queue can reserve */
+        session_output_pump(s);
     if (s->live.epoch && !s->is_fenced && !r->was_degraded && !s->worker->outage.is_on &&
         hashmap_count(&s->early.copies) == 0)
         mark.seq = outbound_queue_reserve(&s->outbound);

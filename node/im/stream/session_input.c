@@ -280,6 +280,7 @@ static void session_input_answered(struct proposal *p, void *owner)
     struct im_worker *w = op->worker;
     w->pending--;
     op->is_proposed = false;
+    scheduler_committed(w, op->cost);
     if (op->is_withdrawn) {
         if (!s)
             pending_op_free_answered(op);
@@ -465,6 +466,7 @@ void session_input_pump(struct session *s)
         }
         inbound_seq_proposed(&s->inbound, op->n);
         op->is_proposed = true;
+        scheduler_hold(s->worker, op->cost);
         s->worker->pending++;
     }
 }

@@ -16,11 +16,13 @@
 #include "replication/read/read.h"
 #include "replication/state/statedb_damage.h"
 
-enum { SESSION_OUTPUT_ENVELOPE_USUAL = 1000 }; /* most stanzas need no more beside a body */
+enum { SESSION_OUTPUT_KEPT_MAX = 16384 }; /* bytes of the buffer for rendering */
 
 static void session_output_add(struct session *s, struct outbound_queue_item *item)
 {
-    if (s->is_ending) {
+    const bool is_status =
+        item->can_wait && !item->message && !(item->packet && packet_is_message(item->packet));
+    if (s->is_ending || (s->will_end && is_status)) {
         outbound_queue_item_free(item);
         return;
     }
@@ -34,7 +36,10 @@ static void session_output_add(struct session *s, struct outbound_queue_item *it
                                                  settings->unread_max};
     if (outbound_queue_is_over(&s->outbound, &limits))
         session_teardown_close_later(s, SESSION_END_OVERFLOW);
-    session_output_pump(s);
+
+    if (!(is_status || item->is_groupchat) ||
+        !output_batch_defers(s, is_status ? OUTPUT_BATCH_STATUS : OUTPUT_BATCH_MESSAGE))
+        session_output_pump(s);
 }
 
 void session_output_packet(struct session *s, struct packet *p, enum packet_wrap wrap,
@@ -44,7 +49,7 @@ void session_output_packet(struct session *s, struct packet *p, enum packet_wrap
         occupation_note_answer(s->user, p->from, p->to, p->kind == PACKET_AVAILABLE);
     if (packet_is_presence(p))
         remote_presence_seen_occupant(s->user, p);
-    if (is_row && early_delivery_stored(s, p))
+    if (is_row && (early_delivery_stored(s, p) || receipt_filter_stored(s, p)))
         return;
     struct outbound_queue_item *item = outbound_queue_item_new();
     if (early_delivery_is(p) && !early_delivery_begin(s, p, item)) {
@@ -62,13 +67,21 @@ void session_output_packet(struct session *s, struct packet *p, enum packet_wrap
     session_output_add(s, item);
 }
 
-void session_output_receipt(struct session *s, struct packet *p,
+void session_output_receipt(struct session *s, struct packet *p, enum packet_wrap wrap,
                             const struct receipt_relay_origin *origin)
 {
     struct outbound_queue_item *item = outbound_queue_item_new();
+    if (s->is_ending || !receipt_filter_relayed(s, p, item)) {
+        outbound_queue_item_free(item);
+        return;
+    }
     item->packet = packet_ref(p);
-    item->origin = mem_zeroed(1, sizeof(*origin));
-    *item->origin = *origin;
+    item->wrap = wrap;
+    item->can_wait = !origin && !p->is_important;
+    if (origin) {
+        item->origin = mem_zeroed(1, sizeof(*origin));
+        *item->origin = *origin;
+    }
     session_output_add(s, item);
 }
 
@@ -215,29 +228,55 @@ static void session_output_render_blocks(struct session *s,
         s->frontend->render_block_push(s->arg, change, wire);
 }
 
-static void session_output_render(struct session *s, struct outbound_queue_item *item)
+static void session_output_render(struct session *s, const struct outbound_queue_item *item,
+                                  struct strbuf *wire)
 {
-    CLEANUP(strbuf_done) struct strbuf wire = {0};
-    (void)strbuf_reserve(&wire, (item->packet ? item->packet->body.size : 0) +
-                                    SESSION_OUTPUT_ENVELOPE_USUAL);
     if (item->bounce)
-        s->frontend->render_bounce(s->arg, item->packet, item->bounce, &wire);
+        s->frontend->render_bounce(s->arg, item->packet, item->bounce, wire);
     else if (item->packet)
-        s->frontend->render_packet(s->arg, item->packet, item->wrap, item->is_delayed, &wire);
+        s->frontend->render_packet(s->arg, item->packet, item->wrap, item->is_delayed, wire);
     else if (item->presence)
-        s->frontend->render_presence(s->arg, item->presence, &wire);
+        s->frontend->render_presence(s->arg, item->presence, wire);
     else if (item->contact)
-        session_output_render_roster(s, item, &wire);
+        session_output_render_roster(s, item, wire);
     else if (item->change)
-        session_output_render_blocks(s, item, &wire);
-    item->wire_size = wire.size;
-    /* It is kept until the client acknowledges it, so the spare room is given back. */
-    item->wire = s->outbound.has_acks ? mem_text(wire.data, wire.size) : strbuf_steal(&wire);
+        session_output_render_blocks(s, item, wire);
+}
+
+/* Whether a resend can use the rendering that all recipients share. */
+static bool session_output_is_shared(const struct outbound_queue_item *item)
+{
+    return item->presence ? item->presence->rendering != NULL
+                          : item->is_room && item->packet && item->packet->rendering;
+}
+
+static void session_output_send(struct session *s, struct outbound_queue_item *item)
+{
+    struct im_worker *w = s->worker;
+    if (item->wire) {
+        s->frontend->write(s->arg, item->seq, span_of(item->wire, item->wire_size));
+        return;
+    }
+    struct strbuf wire = w->wire; /* write() may render for another session */
+    w->wire = (struct strbuf){0};
+    strbuf_clear(&wire);
+    session_output_render(s, item, &wire);
+    if (s->outbound.has_acks && !session_output_is_shared(item)) {
+        item->wire = mem_text(wire.data, wire.size);
+        item->wire_size = wire.size;
+    }
+    s->frontend->write(s->arg, item->seq, strbuf_span(&wire));
+    if (w->wire.data || wire.capacity > SESSION_OUTPUT_KEPT_MAX)
+        strbuf_done(&wire);
+    else
+        w->wire = wire;
 }
 
 /* After the write, keeps only the data needed for a resend or for teardown. */
 static void session_output_evict(struct session *s, struct outbound_queue_item *item)
 {
+    if (s->outbound.has_acks && !item->wire)
+        return;
     if (item->packet && !packet_is_request(item->packet) && !item->early && !item->origin) {
         packet_unref(item->packet);
         item->packet = NULL;
@@ -252,11 +291,10 @@ static void session_output_evict(struct session *s, struct outbound_queue_item *
 
 static void session_output_write(struct session *s, struct outbound_queue_item *item)
 {
-    if (!item->wire)
-        session_output_render(s, item);
+    output_batch_wrote(s);
     if (item->is_from_inbox && item->packet)
         trace_add(s->worker, TRACE_GIVEN, item->packet, s->live.resource);
-    s->frontend->write(s->arg, item->seq, span_of(item->wire, item->wire_size));
+    session_output_send(s, item);
     if (item->origin && s->frontend && s->frontend->request_ack)
         s->frontend->request_ack(s->arg);
     if ((item->contact || item->change) && s->is_resumable) {
@@ -308,6 +346,7 @@ static bool session_output_skim(struct session *s)
 
 void session_output_pump(struct session *s)
 {
+    output_batch_forget(s);
     if (s->is_pumping || s->is_ending || !s->frontend)
         return;
     s->is_pumping = true;
@@ -347,6 +386,7 @@ uint64_t session_output_confirmed(struct session *s, struct outbound_queue_item 
         if (item->origin)
             receipt_relay_answer(s->worker, im_bare(item->packet->from), item->origin, true);
         early_delivery_confirmed(s, item);
+        receipt_filter_confirmed(s, item);
         refused_n = MAX(item->refused_n, refused_n);
         outbound_queue_item_free(item);
     }

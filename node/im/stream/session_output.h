@@ -19,8 +19,9 @@ struct session;
 /* Queues a packet. is_row: its index is an inbox row, deleted when the client confirms it. */
 void session_output_packet(struct session *s, struct packet *p, enum packet_wrap wrap,
                            bool is_delayed, bool is_row);
-/* Queues a relayed receipt. The client is asked to acknowledge it, and its sender notified. */
-void session_output_receipt(struct session *s, struct packet *p,
+/* Queues a relayed receipt. With an origin, the client is asked to acknowledge it, and its
+ * sender notified. */
+void session_output_receipt(struct session *s, struct packet *p, enum packet_wrap wrap,
                             const struct receipt_relay_origin *origin);
 /* Queues the last stanza of a room join; confirming it confirms all earlier messages of the
  * room. entry: log index of the RoomEnter. */

@@ -14,6 +14,7 @@
 #include "base/event/wheel.h"
 #include "base/util/hashmap.h"
 #include "base/util/strbuf.h"
+#include "node/im/schedule/scheduler.h"
 #include "presenced/store/v1/store.pb-c.h"
 
 struct im_worker;
@@ -43,6 +44,7 @@ struct group_backlog_queue {
 };
 
 struct group_backlog {
+    struct scheduler_task task;
     struct hashmap viewers; /* session id to a queue: contacts whose item changed */
     struct hashmap members; /* user to a queue: users who may have lost their subscription */
     size_t viewer_position, member_position; /* where the next batch begins */

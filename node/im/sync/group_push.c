@@ -5,6 +5,7 @@
 
 #include "base/event/loop.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "node/im/core/im_worker.h"
 #include "node/im/core/session_state.h"
 #include "node/im/core/user.h"
@@ -16,7 +17,7 @@
 
 enum {
     PUSH_BATCH = 50,        /* contacts of one queue at a time */
-    PUSH_TURN_MAX = 250,    /* contacts per run of the timer */
+    PUSH_TURN_MAX = 250,    /* contacts in one step */
     PUSH_QUEUED_MAX = 1000, /* stanzas in a session's queue at which it gets no more */
     PUSH_TASKS_MAX = 10000, /* above this it does, and overflows like any client that stalls */
     PUSH_RETRY_MS = 50,
@@ -197,17 +198,25 @@ static bool push_round(struct im_worker *w, struct hashmap *queues, size_t *posi
     return count > 0;
 }
 
+static void push_step(struct scheduler_task *task)
+{
+    struct im_worker *w = CONTAINER_OF(task, struct im_worker, groups.task);
+    struct group_backlog *backlog = &w->groups;
+
+    if (!w->scheduler.is_open)
+        return;
+    const bool has_revoked = push_round(w, &backlog->members, &backlog->member_position);
+    if (push_round(w, &backlog->viewers, &backlog->viewer_position) || has_revoked)
+        scheduler_queue(w, task, SCHEDULER_BACKGROUND);
+    else if (hashmap_count(&backlog->members) + hashmap_count(&backlog->viewers) > 0)
+        loop_timer_after(w->loop, &backlog->timer, PUSH_RETRY_MS);
+}
+
 static void push_due(struct wheel_timer *timer, void *arg)
 {
     struct im_worker *w = arg;
-    struct group_backlog *backlog = &w->groups;
-
-    if (w->is_closing)
-        return;
-    const bool has_revoked = push_round(w, &backlog->members, &backlog->member_position);
-    const bool has_pushed = push_round(w, &backlog->viewers, &backlog->viewer_position);
-    if (hashmap_count(&backlog->members) + hashmap_count(&backlog->viewers) > 0)
-        loop_timer_after(w->loop, timer, has_revoked || has_pushed ? 1 : PUSH_RETRY_MS);
+    (void)timer;
+    scheduler_submit(w, &w->groups.task, SCHEDULER_BACKGROUND);
 }
 
 /* ---- Mirroring what a client lacks ------------------------------------------------------ */
@@ -261,6 +270,7 @@ static void push_mirror_due(struct wheel_timer *timer, void *arg)
 
 void group_push_open(struct im_worker *w)
 {
-    w->groups = (struct group_backlog){.timer = {.expired = push_due, .arg = w},
+    w->groups = (struct group_backlog){.task = {.run = push_step},
+                                       .timer = {.expired = push_due, .arg = w},
                                        .mirror_timer = {.expired = push_mirror_due, .arg = w}};
 }

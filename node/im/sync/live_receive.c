@@ -199,6 +199,7 @@ static void live_receive_note_arrived(struct message *m, void *owner)
     /* A barrier confirms what has arrived, and the others do not depend on the log. */
     if (n->note->body_case == LIVE__NOTE__BODY_BARRIER ||
         n->note->body_case == LIVE__NOTE__BODY_RESERVED ||
+        n->note->body_case == LIVE__NOTE__BODY_LOAD_PROBE ||
         n->note->body_case == LIVE__NOTE__BODY_RECEIPT_ANSWER ||
         n->note->body_case == LIVE__NOTE__BODY_RECORD) {
         live_receive_process(n->worker, n);
@@ -234,7 +235,9 @@ void live_receive_input(struct im *im, uint64_t from, struct span bytes)
     n->message.discard = live_receive_note_discard;
     n->from = from;
     n->note = note;
-    n->worker = im_worker_of(im, span_text(note->user));
+    n->worker = note->body_case == LIVE__NOTE__BODY_LOAD_PROBE
+                    ? im->workers[note->load_probe->worker % im->config.worker_count]
+                    : im_worker_of(im, span_text(note->user));
     loop_reply(n->worker->loop, &n->message);
 }
 

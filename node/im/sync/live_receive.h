@@ -17,6 +17,7 @@
 
 #include "base/event/wheel.h"
 #include "base/util/span.h"
+#include "node/im/schedule/load_probe.h"
 
 struct im;
 struct im_worker;
@@ -32,6 +33,7 @@ struct live_receive_peer {
     uint64_t node, epoch;
     uint64_t lost_ms;        /* 0: connected */
     uint64_t former_lost_ms; /* when its previous incarnation ended, or that was noticed */
+    struct load_probe_node probe;
 };
 
 struct live_receive_queue {

@@ -477,6 +477,9 @@ void session_mirror_receive(struct im_worker *w, uint64_t from, const Live__Note
     case LIVE__NOTE__BODY_RECEIPT_ANSWER:
         receipt_relay_receive(w, from, note);
         break;
+    case LIVE__NOTE__BODY_LOAD_PROBE:
+        load_probe_receive(w, from, note->load_probe);
+        break;
     case LIVE__NOTE__BODY_TRACE:
         trace_receive(w, from, note);
         break;

@@ -165,8 +165,7 @@ static void c2s_take(struct c2s *c, const struct xml_reader_event *event, struct
     case XML_READER_ELEMENT:
         action = xmpp_stream_element(c->xmpp, event->node, out);
         if (action == XMPP_STREAM_STANZA) {
-            if (span_is(event->node->name, "message"))
-                c->service->turns.chat_ms = loop_now_ms(c->service->config.loop);
+
             c2s_channel_hand_up(c, event);
             return;
         }

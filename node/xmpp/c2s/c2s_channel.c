@@ -10,6 +10,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/mem.h"
 #include "node/im/core/im.h"
+#include "node/xmpp/c2s/c2s_login_queue.h"
 #include "node/xmpp/c2s/c2s_redirect.h"
 #include "node/xmpp/c2s/c2s_state.h"
 #include "node/xmpp/core/stream_channel.h"
@@ -36,6 +37,7 @@ static void c2s_answered(void *arg, const struct stream_channel_answer *answer)
 {
     struct c2s *c = arg;
     CLEANUP(strbuf_done) struct strbuf out = {0};
+    c2s_login_queue_answered(c);
     if (!c->stream || xmpp_stream_is_closed(c->xmpp))
         return;
 

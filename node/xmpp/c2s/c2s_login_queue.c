@@ -9,16 +9,42 @@
 #include "base/util/cleanup.h"
 #include "base/util/container_of.h"
 #include "base/util/hashmap.h"
+#include "node/im/core/im.h"
 #include "node/xmpp/c2s/c2s_channel.h"
 #include "node/xmpp/c2s/c2s_state.h"
 #include "proto/auth/address.h"
 #include "proto/xmpp/stream/xmpp_stream.h"
 
+/* What a step causes later, as in scheduler.h. A bind may end a former session in its rooms. */
 enum {
-    TURN_CHAT_MS = 3000, /* how long a message counts as recent */
-    /* Keep measuring this long after a step, whose CPU cost may come later. */
-    TURN_WATCH_MS = 500,
+    TURN_COST_HANDSHAKE = 800,
+    TURN_COST_PASSWORD = 200,
+    TURN_COST_BIND = 400,
+    TURN_COST_RESUME = 2000
 };
+
+static struct im_worker *turn_worker(const struct c2s_service *s)
+{
+    return im_worker_at(s->config.im, s->config.index);
+}
+
+static void turn_pause_deadline(struct c2s *c)
+{
+    struct loop *loop = c->service->config.loop;
+    if (!wheel_is_set(&c->deadline))
+        return;
+    const uint64_t now_ms = loop_now_ms(loop);
+    c->time_left_ms =
+        (uint32_t)(MAX(c->deadline.due_tick * WHEEL_GRAIN_MS, now_ms + 1) - now_ms);
+    wheel_cancel(loop_wheel(loop), &c->deadline);
+}
+
+static void turn_resume_deadline(struct c2s *c)
+{
+    if (c->time_left_ms)
+        loop_timer_after(c->service->config.loop, &c->deadline, c->time_left_ms);
+    c->time_left_ms = 0;
+}
 
 static uint64_t turn_address(const struct c2s *c)
 {
@@ -54,48 +80,46 @@ static void turn_go(struct c2s *c, enum login_limit_step step)
         turn_prefer_domain(c);
 }
 
-/* ---- Service timer ----------------------------------------------------------------------- */
+/* ---- Steps in the scheduler ---- */
 
-static void turn_set_timer(struct c2s_service *s)
+static void turn_step(struct scheduler_task *task)
 {
-    loop_timer_after(s->config.loop, &s->turns.timer, login_limit_tick_ms(&s->turns.pacing));
-}
-
-static void turn_measure(struct c2s_service *s)
-{
+    struct c2s_service *s = CONTAINER_OF(task, struct c2s_service, turns.task);
     struct c2s_turns *t = &s->turns;
-    const uint64_t worked_us = loop_worked_us();
-    struct login_limit_load load = {
-        .worked_us = worked_us - t->worked_us,
-        .job_count = s->config.pool ? pool_waiting_count(s->config.pool) : 0,
-        .session_count = s->count - t->batch.coming_count,
-        .has_chat = loop_now_ms(s->config.loop) - t->chat_ms < TURN_CHAT_MS};
-    if (load.has_chat) /* reading the delay is not free */
-        load.delayed_us = run_queue_waited_us(&t->run_queue);
-    else
-        run_queue_done(&t->run_queue);
-    t->worked_us = worked_us;
-    login_limit_measure(&t->pacing, &load, loop_now_ms(s->config.loop));
+    if (s->config.pool && pool_waiting_count(s->config.pool) > LOGIN_LIMIT_JOBS) {
+        loop_timer_after(s->config.loop, &t->timer, 0);
+        return;
+    }
+    struct login_limit_place *place = login_limit_next(&t->pacing, loop_now_ms(s->config.loop));
+    if (!place)
+        return;
+    struct c2s *c = CONTAINER_OF(place, struct c2s, place);
+    scheduler_charge(turn_worker(s), place->step == LOGIN_LIMIT_HANDSHAKE ? TURN_COST_HANDSHAKE
+                                                                          : TURN_COST_PASSWORD);
+    turn_resume_deadline(c);
+    turn_go(c, place->step);
+    if (c->holds & C2S_HOLD_TURN)
+        c2s_unhold(c, C2S_HOLD_TURN);
+    if (!login_limit_is_idle(&t->pacing))
+        scheduler_queue(turn_worker(s), task, SCHEDULER_LOGIN);
 }
 
 static void turn_ticked(struct wheel_timer *timer, void *arg)
 {
     struct c2s_service *s = arg;
-    struct c2s_turns *t = &s->turns;
-    struct login_limit_place *place = NULL;
-    const uint64_t now_ms = loop_now_ms(s->config.loop);
     (void)timer;
-    turn_measure(s);
-    while ((place = login_limit_next(&t->pacing, now_ms)) != NULL) {
-        struct c2s *c = CONTAINER_OF(place, struct c2s, place);
-        t->busy_ms = now_ms;
-        turn_go(c, place->step);
-        c2s_unhold(c, C2S_HOLD_TURN);
-    }
-    if (!login_limit_is_idle(&t->pacing) || now_ms - t->busy_ms < TURN_WATCH_MS)
-        turn_set_timer(s);
-    else
-        run_queue_done(&t->run_queue);
+    scheduler_submit(turn_worker(s), &s->turns.task, SCHEDULER_LOGIN);
+}
+
+static void turn_bind(struct scheduler_task *task)
+{
+    struct c2s *c = CONTAINER_OF(task, struct c2s, bind);
+    turn_resume_deadline(c);
+    if (!c->stream || bytestream_is_closing(c->stream))
+        return;
+    c->bind_cost = c->batched == XMPP_STREAM_BIND ? TURN_COST_BIND : TURN_COST_RESUME;
+    scheduler_hold(turn_worker(c->service), c->bind_cost);
+    c2s_channel_ask(c, c->batched);
 }
 
 static void turn_batch_ended(struct wheel_timer *timer, void *arg)
@@ -104,13 +128,13 @@ static void turn_batch_ended(struct wheel_timer *timer, void *arg)
     struct c2s *c = NULL;
     wheel_cancel(loop_wheel(s->config.loop), timer);
     while ((c = login_batch_take(&s->turns.batch)) != NULL)
-        if (c->stream && !bytestream_is_closing(c->stream))
-            c2s_channel_ask(c, c->batched);
+        scheduler_submit(turn_worker(s), &c->bind, SCHEDULER_SESSION);
 }
 
 void c2s_login_queue_open(struct c2s_service *s)
 {
-    login_limit_init(&s->turns.pacing, loop_now_ms(s->config.loop));
+    login_limit_init(&s->turns.pacing);
+    s->turns.task.run = turn_step;
     s->turns.timer = (struct wheel_timer){.expired = turn_ticked, .arg = s};
     s->turns.batch_end = (struct wheel_timer){.expired = turn_batch_ended, .arg = s};
 }
@@ -119,7 +143,7 @@ void c2s_login_queue_close(struct c2s_service *s)
 {
     wheel_cancel(loop_wheel(s->config.loop), &s->turns.timer);
     wheel_cancel(loop_wheel(s->config.loop), &s->turns.batch_end);
-    run_queue_done(&s->turns.run_queue);
+    scheduler_cancel(turn_worker(s), &s->turns.task);
 }
 
 /* ---- Per connection ---------------------------------------------------------------------- */
@@ -135,16 +159,15 @@ void c2s_login_queue_take(struct c2s *c, enum login_limit_step step)
 {
     struct c2s_service *s = c->service;
     const uint64_t now_ms = loop_now_ms(s->config.loop);
-    s->turns.busy_ms = now_ms;
+    const bool is_first = login_limit_is_idle(&s->turns.pacing);
     turn_set_coming(c, true);
-    if (!wheel_is_set(&s->turns.timer)) {
-        s->turns.worked_us = loop_worked_us();
-        turn_set_timer(s);
-    }
-    if (login_limit_join(&s->turns.pacing, &c->place, step, turn_address(c), now_ms))
-        turn_go(c, step);
-    else
-        c2s_hold(c, C2S_HOLD_TURN);
+    login_limit_join(&s->turns.pacing, &c->place, step, turn_address(c), now_ms);
+    if (is_first)
+        scheduler_submit(turn_worker(s), &s->turns.task, SCHEDULER_LOGIN);
+    if (!c->place.is_waiting)
+        return;
+    c2s_hold(c, C2S_HOLD_TURN);
+    turn_pause_deadline(c);
 }
 
 void c2s_login_queue_bind(struct c2s *c, enum xmpp_stream_action action)
@@ -153,6 +176,8 @@ void c2s_login_queue_bind(struct c2s *c, enum xmpp_stream_action action)
     struct c2s_turns *t = &s->turns;
     c2s_hold(c, C2S_HOLD_ANSWER);
     c->batched = action;
+    c->bind.run = turn_bind;
+    turn_pause_deadline(c);
     turn_set_coming(c, false);
     const uint64_t wait_ms = login_batch_add(&t->batch, c, wallclock_us() / 1000);
     if (wait_ms == 0)
@@ -161,8 +186,16 @@ void c2s_login_queue_bind(struct c2s *c, enum xmpp_stream_action action)
         loop_timer_after(s->config.loop, &t->batch_end, wait_ms);
 }
 
+void c2s_login_queue_answered(struct c2s *c)
+{
+    scheduler_committed(turn_worker(c->service), c->bind_cost);
+    c->bind_cost = 0;
+}
+
 void c2s_login_queue_forget(struct c2s *c)
 {
+    c2s_login_queue_answered(c);
+    scheduler_cancel(turn_worker(c->service), &c->bind);
     turn_set_coming(c, false);
     login_batch_remove(&c->service->turns.batch, c);
     login_limit_leave(&c->service->turns.pacing, &c->place);

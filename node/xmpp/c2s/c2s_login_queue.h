@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Login queue: connections wait here for their TLS handshake and their password check
  * (node/auth/login_limit.h), and to bind or resume together (node/auth/login_batch.h). A
- * waiting connection does not read.
+ * waiting connection does not read, and its time limit is paused.
  *
  * Threads: the connections' loop. */
 #pragma once
@@ -9,9 +9,9 @@
 #include <stdbool.h>
 
 #include "base/event/loop.h"
-#include "base/sys/run_queue.h"
 #include "node/auth/login_batch.h"
 #include "node/auth/login_limit.h"
+#include "node/im/schedule/scheduler.h"
 #include "proto/xmpp/stream/xmpp_stream.h"
 
 struct c2s;
@@ -19,11 +19,8 @@ struct c2s_service;
 
 struct c2s_turns {
     struct login_limit pacing;
-    struct wheel_timer timer;
-    struct run_queue run_queue; /* open only while the timer runs */
-    uint64_t worked_us;         /* thread CPU time at the last measurement */
-    uint64_t busy_ms;           /* when a connection last took a step */
-    uint64_t chat_ms;           /* when a client last sent a message */
+    struct scheduler_task task; /* the next step of those queues */
+    struct wheel_timer timer;   /* it waits for the pool */
     struct login_batch batch;
     struct wheel_timer batch_end;
 };
@@ -36,6 +33,9 @@ void c2s_login_queue_take(struct c2s *c, enum login_limit_step step);
 
 /* Binds or resumes, now or with the current batch. */
 void c2s_login_queue_bind(struct c2s *c, enum xmpp_stream_action action);
+
+/* The bind or resumption was answered. */
+void c2s_login_queue_answered(struct c2s *c);
 
 /* Removes a closed connection from the queue. */
 void c2s_login_queue_forget(struct c2s *c);

@@ -65,6 +65,9 @@ struct c2s {
     struct stream_channel *channel; /* from authentication until released */
     struct sockaddr_storage peer;
     struct login_limit_place place;
+    struct scheduler_task bind;      /* or the resumption */
+    uint32_t bind_cost;              /* held in the scheduler until the answer */
+    uint32_t time_left_ms;           /* of the login deadline, while it is paused */
     enum xmpp_stream_action batched; /* bind or resume, while in the login batch */
     bool is_sso;                     /* c2s_sasl_is_sso() */
     bool is_coming;                  /* counted in the login batch's coming_count */

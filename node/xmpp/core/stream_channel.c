@@ -17,7 +17,17 @@ struct stream_channel {
     /* This and the following fields: upper loop only. */
     const struct stream_channel_upper *upper;
     void *upper_arg;
+    struct stream_channel_item
+        *writing; /* has not left the upper loop, and takes more writes */
 };
+
+/* Precedes the bytes of each write. */
+struct stream_channel_record {
+    uint64_t seq;
+    size_t size;
+};
+
+enum { STREAM_CHANNEL_WRITES_MAX = 8192 }; /* bytes that share an item */
 
 enum stream_channel_word {
     STREAM_CHANNEL_BIND,
@@ -42,6 +52,7 @@ struct stream_channel_item {
     struct stream_channel_answer answer;
     struct arena arena; /* for STREAM_CHANNEL_STANZA */
     struct xml_node *node;
+    struct strbuf writes; /* for STREAM_CHANNEL_WRITE: records of those after the first */
     size_t size;
     char bytes[]; /* resource, previd, address, or output bytes */
 };
@@ -51,6 +62,7 @@ static void item_discard(struct message *message)
     struct stream_channel_item *item =
         CONTAINER_OF(message, struct stream_channel_item, message);
     arena_done(&item->arena);
+    strbuf_done(&item->writes);
     free(item);
 }
 
@@ -88,7 +100,13 @@ static void item_arrived_down(struct message *message, void *owner)
         item->answer.enabled = span_from(bytes, item->seq);
         channel->lower->answered(channel->lower_arg, &item->answer);
     } else if (item->word == STREAM_CHANNEL_WRITE) {
+        struct stream_channel_record r;
         channel->lower->write(channel->lower_arg, item->seq, bytes);
+        for (size_t at = 0; at < item->writes.size; at += sizeof(r) + r.size) {
+            memcpy(&r, item->writes.data + at, sizeof(r));
+            channel->lower->write(channel->lower_arg, r.seq,
+                                  span_of(item->writes.data + at + sizeof(r), r.size));
+        }
     } else if (item->word == STREAM_CHANNEL_PAUSE) {
         channel->lower->pause(channel->lower_arg, item->flag);
     } else if (item->word == STREAM_CHANNEL_SHUT) {
@@ -100,13 +118,34 @@ static void item_arrived_down(struct message *message, void *owner)
     item_discard(message);
 }
 
+/* Runs on the upper loop, after the callback that has sent the item. */
+static void item_depart(struct message *message, void *owner)
+{
+    struct stream_channel_item *item =
+        CONTAINER_OF(message, struct stream_channel_item, message);
+    struct stream_channel *channel = item->channel;
+    if (channel->writing == item)
+        channel->writing = NULL;
+    message->deliver = item_arrived_down;
+    if (channel->lower_loop == channel->upper_loop)
+        item_arrived_down(message, owner);
+    else
+        loop_reply(channel->lower_loop, message);
+}
+
+static void item_send_down(struct stream_channel_item *item)
+{
+    item->channel->writing = item->word == STREAM_CHANNEL_WRITE ? item : NULL;
+    loop_later(item->channel->upper_loop, &item->message);
+}
+
 static struct stream_channel_item *stream_channel_item_new(struct stream_channel *channel,
                                                            enum stream_channel_word word,
                                                            struct span bytes)
 {
     struct stream_channel_item *item = mem_resized(NULL, sizeof(*item) + bytes.size, 1);
     *item = (struct stream_channel_item){.channel = channel, .word = word, .size = bytes.size};
-    item->message.deliver = word <= STREAM_CHANNEL_GONE ? item_arrived_up : item_arrived_down;
+    item->message.deliver = word <= STREAM_CHANNEL_GONE ? item_arrived_up : item_depart;
     item->message.discard = item_discard;
     if (bytes.size)
         memcpy(item->bytes, bytes.ptr, bytes.size);
@@ -195,7 +234,7 @@ void stream_channel_answer(struct stream_channel *channel,
         stream_channel_item_new(channel, STREAM_CHANNEL_ANSWER, strbuf_span(&texts));
     item->answer = *answer;
     item->seq = answer->address.size;
-    loop_reply(channel->lower_loop, &item->message);
+    item_send_down(item);
 }
 
 static void stream_channel_notify_lower(struct stream_channel *channel,
@@ -205,12 +244,21 @@ static void stream_channel_notify_lower(struct stream_channel *channel,
     struct stream_channel_item *item = stream_channel_item_new(channel, word, bytes);
     item->flag = flag;
     item->seq = seq;
-    loop_reply(channel->lower_loop, &item->message);
+    item_send_down(item);
 }
 
 void stream_channel_write(struct stream_channel *channel, uint64_t seq, struct span bytes)
 {
-    stream_channel_notify_lower(channel, STREAM_CHANNEL_WRITE, false, seq, bytes);
+    const struct stream_channel_record r = {seq, bytes.size};
+    struct strbuf *writes = channel->writing ? &channel->writing->writes : NULL;
+    if (!writes || writes->size + sizeof(r) + bytes.size >= STREAM_CHANNEL_WRITES_MAX) {
+        stream_channel_notify_lower(channel, STREAM_CHANNEL_WRITE, false, seq, bytes);
+        return;
+    }
+    if (writes->size > STREAM_CHANNEL_WRITES_MAX / 8) /* saves copying while it grows */
+        (void)strbuf_reserve(writes, STREAM_CHANNEL_WRITES_MAX - 1 - writes->size);
+    strbuf_add(writes, span_of(&r, sizeof(r)));
+    strbuf_add(writes, bytes);
 }
 
 void stream_channel_pause(struct stream_channel *channel, bool is_paused)

@@ -27,6 +27,8 @@
 #include "replication/read/read_archive_id.h"
 #include "replication/read/read_cursor.h"
 
+enum { RENDER_SIZE_USUAL = 1000 };
+
 static struct xml_node *render_error(struct arena *arena, const char *reason);
 
 static void render_node(struct strbuf *out, const struct xml_node *n)
@@ -144,15 +146,12 @@ struct xml_node *xmpp_render_stored(struct arena *arena, const struct packet *p,
     return n;
 }
 
-/* Renders a room's stanza for the first of its recipients, and keeps it without `to`. */
-static struct packet_rendering *render_shared(const struct xmpp_session *f,
-                                              const struct packet *p)
+/* Renders a stanza for the first of its recipients, and keeps it without `to`. */
+static struct packet_rendering *render_shared(const struct xml_node *n, enum stanza_kind kind)
 {
-    CLEANUP(arena_done) struct arena arena = {0};
     CLEANUP(strbuf_done) struct strbuf out = {0};
-    enum stanza_kind kind = STANZA_MESSAGE;
-
-    render_node(&out, muc_render(&arena, f, p, &kind));
+    (void)strbuf_reserve(&out, RENDER_SIZE_USUAL);
+    render_node(&out, n);
     /* A value has no apostrophe, so each pair of them ends an attribute. */
     const char *start = strchr(out.data, ' '), *end = NULL;
     for (;; start = end) {
@@ -170,16 +169,25 @@ static struct packet_rendering *render_shared(const struct xmpp_session *f,
     return r;
 }
 
-static void render_for_occupant(const struct xmpp_session *f, struct packet *p,
-                                struct strbuf *out)
+static void render_addressed(const struct xmpp_session *f, const struct packet_rendering *r,
+                             struct strbuf *out)
 {
-    if (!p->rendering)
-        p->rendering = render_shared(f, p);
-    const struct packet_rendering *r = p->rendering;
     strbuf_add(out, span_of(r->text, r->to_at));
     xml_writer_attr(out, "to", session_info_address(f->session));
     strbuf_add(out, span_of(r->text + r->to_at, r->size - r->to_at));
     metric_add(f->metrics->stanzas[r->kind][XMPP_METRICS_OUT], 1);
+}
+
+static void render_for_occupant(const struct xmpp_session *f, struct packet *p,
+                                struct strbuf *out)
+{
+    if (!p->rendering) {
+        CLEANUP(arena_done) struct arena arena = {0};
+        enum stanza_kind kind = STANZA_MESSAGE;
+        const struct xml_node *n = muc_render(&arena, f, p, &kind);
+        p->rendering = render_shared(n, kind);
+    }
+    render_addressed(f, p->rendering, out);
     if (p->index)
         xmpp_metrics_delivered(f->metrics, p->stamp_us);
 }
@@ -308,6 +316,16 @@ void xmpp_render_presence(void *arg, const struct presence *p, struct strbuf *ou
     const struct xmpp_session *f = arg;
     if (p->temporary) {
         render_temporary(f, p, out);
+        return;
+    }
+    if (p->kind <= PRESENCE_UNAVAILABLE && span_is_none(p->to) &&
+        (p->rendering || p->ref_count > 1)) {
+        CLEANUP(arena_done) struct arena arena = {0};
+        struct presence *broadcast = UNCONST(p);
+        if (!p->rendering)
+            broadcast->rendering = render_shared(
+                render_presence(&arena, p, session_info_address(f->session)), STANZA_PRESENCE);
+        render_addressed(f, p->rendering, out);
         return;
     }
     metric_add(f->metrics->stanzas[STANZA_PRESENCE][XMPP_METRICS_OUT], 1);

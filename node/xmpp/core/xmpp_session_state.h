@@ -12,6 +12,7 @@
 #include "base/sys/token_bucket.h"
 #include "base/util/hashmap.h"
 #include "base/util/span.h"
+#include "node/im/schedule/scheduler.h"
 #include "node/im/session/session.h"
 #include "proto/xmpp/stream/stream_error.h"
 
@@ -22,8 +23,12 @@ struct xmpp_share {
     struct token_bucket bucket;                /* µs */
     struct wheel_timer timer;                  /* armed while the client is throttled */
     struct xmpp_cpu_limit_item *first, **rest; /* queued elements */
-    bool is_window_closed;                     /* the session's window is closed (frontend.h) */
-    bool is_paused;                            /* the connection was asked to pause */
+    size_t count, size;                        /* of those; the size is that of their arenas */
+    struct scheduler_task task;
+    uint64_t turn_ms;      /* the loop time of its last turn in the scheduler */
+    unsigned turn_count;   /* bulk elements in that turn */
+    bool is_window_closed; /* the session's window is closed (frontend.h) */
+    bool is_paused;        /* the connection was asked to pause */
     /* A handler sets the flag when another thread works on its stanza. Later stanzas then wait
      * until it calls worked() with that thread's time. */
     bool is_working;
@@ -91,12 +96,15 @@ struct xmpp_session {
     char *caps;                /* the client's last capabilities, or NULL (xmpp_caps.h) */
     struct hashmap directed;   /* bare JID to the unresolved capabilities sent to it */
     const char *roster_suffix; /* of roster versions (iq_roster.c); NULL before a roster get */
+    char *avatar_hash;         /* a cache; "" if it was removed, NULL if there never was one */
+    uint64_t avatar_version;
     bool has_empty_hash; /* the server, not the client, has announced that there is no avatar */
     bool is_shut;        /* the stream is closing: no input or output */
     bool is_gone, is_orderly; /* the connection has ended, but stanzas are still queued */
     struct xmpp_flow flow;
     struct xmpp_order order;
     struct xmpp_share share;
+    struct scheduler_task logout;
     struct wheel_timer bookmarks; /* pending notification: legacy_bookmarks.h */
     struct wheel_timer silence;   /* liveness check of an idle client */
 };

@@ -3,6 +3,7 @@
 
 #include "base/util/arena.h"
 #include "base/util/cleanup.h"
+#include "base/util/mem.h"
 #include "base/util/strbuf.h"
 #include "cluster/services/directory/directory_profile.h"
 #include "node/im/core/im.h"
@@ -15,6 +16,7 @@
 #include "proto/xmpp/core/xmpp_ns.h"
 #include "proto/xmpp/ext/avatar.h"
 #include "replication/read/read_item.h"
+#include "replication/state/statedb_memo.h"
 
 enum user_avatar {
     USER_AVATAR_NEVER,   /* none was ever published */
@@ -120,28 +122,38 @@ void user_avatar_take(const struct statedb_view *view, struct span owner,
 
 /* ---- Presence ---------------------------------------------------------------------------- */
 
+/* Every presence needs the hash, so the session keeps it until the user's items change. */
+static const char *avatar_own_hash(struct xmpp_session *f, bool is_photo, struct arena *arena)
+{
+    const struct statedb_view *view = im_view(f->im);
+    const uint64_t version =
+        2 * (statedb_memo_user_version(view, span_text(f->user)) + 1) + is_photo;
+    struct avatar avatar = {0};
+    if (version == f->avatar_version)
+        return f->avatar_hash;
+    const enum user_avatar found =
+        avatar_find(view, span_text(f->user), is_photo, arena, &avatar);
+    const struct span hash = found == USER_AVATAR_THERE ? avatar.id : SPAN("");
+    free(f->avatar_hash);
+    f->avatar_hash = found == USER_AVATAR_NEVER ? NULL : mem_text(hash.ptr, hash.size);
+    f->avatar_version = version;
+    return f->avatar_hash;
+}
+
 static bool avatar_mark_for(struct xmpp_session *f, struct arena *arena,
                             struct xml_node *presence, bool is_anonymous)
 {
     const struct statedb_view *view = im_view(f->im);
     const struct span user = span_text(f->user);
     const bool is_photo = directory_profile_shows_photo(view, user, user);
-    struct avatar avatar = {0};
 
     if (is_photo && is_anonymous) /* the client may have added the photo's hash itself */
         return xml_node_remove_all(presence, "x", AVATAR_UPDATE) > 0;
-    switch (avatar_find(view, user, is_photo, arena, &avatar)) {
-    case USER_AVATAR_NEVER:
+    const char *hash = avatar_own_hash(f, is_photo, arena);
+    if (!hash || !avatar_mark(arena, presence, arena_copy(arena, span_text(hash))))
         return false;
-    case USER_AVATAR_REMOVED:
-        if (!avatar_mark(arena, presence, SPAN("")))
-            return false;
-        f->has_empty_hash = true;
-        return true;
-    case USER_AVATAR_THERE:
-        break;
-    }
-    return avatar_mark(arena, presence, avatar.id);
+    f->has_empty_hash |= !hash[0];
+    return true;
 }
 
 void user_avatar_mark(struct xmpp_session *f, struct arena *arena, struct xml_node *presence,

@@ -2,9 +2,11 @@
 /* Per-client CPU limit. A small request can be expensive (a search, the room list, a megabyte
  * of items), so the worker time spent on each client's elements is measured. Above the setting
  * xmpp.work, reading pauses and the elements already read are queued here in order.
- * Elements that wait for an earlier change (xmpp_order.h) are in the same queue.
+ * Elements that wait for an earlier change (xmpp_order.h) or for the scheduler
+ * (xmpp_priority.h) are in the same queue.
  *
- * The queue is bounded by one read of the connection. Threads: the user's worker. */
+ * The queue is bounded by 64 elements or 256 KiB, and one more read of the connection. Threads:
+ * the user's worker. */
 #pragma once
 
 #include <stdbool.h>
@@ -26,9 +28,9 @@ void xmpp_cpu_limit_resume(struct xmpp_session *f);
 /* The session's window opens or closes. */
 void xmpp_cpu_limit_window(struct xmpp_session *f, bool is_open);
 
-/* The connection is gone: processes the queue at once, except for queries. A client with stream
- * management that was cut off resends instead, since none of it was counted. Returns false if
- * the rest waits for a change; call it again when that wait ends. */
+/* The connection is gone: processes the queue at once, except for queries. A resumable client
+ * that was cut off resends instead, since none of it was counted. Returns false if the rest
+ * waits for a change; call it again when that wait ends. */
 bool xmpp_cpu_limit_flush(struct xmpp_session *f, bool is_orderly);
 
 /* Call before the front end is freed. */

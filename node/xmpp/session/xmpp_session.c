@@ -44,6 +44,7 @@ static void xmpp_session_free(struct xmpp_session *f)
 {
     xmpp_sm_stop(f);
     xmpp_cpu_limit_done(f);
+    scheduler_cancel(f->worker, &f->logout);
     xmpp_order_done(f);
     legacy_bookmarks_stop(f);
     free(f->user);
@@ -51,6 +52,7 @@ static void xmpp_session_free(struct xmpp_session *f)
     free(f->address);
     free(f->tls);
     free(f->failover_target);
+    free(f->avatar_hash);
     xmpp_caps_done(f);
     free(f);
 }
@@ -152,23 +154,37 @@ static void xmpp_session_ended(void *arg, enum session_end why)
     xmpp_session_shut(f, strbuf_span(&out));
 }
 
-static void xmpp_session_gone(void *arg, bool is_orderly)
+static void xmpp_session_log_out(struct scheduler_task *task)
 {
-    struct xmpp_session *f = arg;
-
-    if (f->request)
-        session_request_cancel(STEAL(f->request));
-    f->is_gone = true;
-    f->is_orderly = is_orderly;
-    if (!xmpp_cpu_limit_flush(f, is_orderly))
-        return; /* xmpp_session_released() continues */
+    struct xmpp_session *f = CONTAINER_OF(task, struct xmpp_session, logout);
     xmpp_session_cancel(f, true);
-    if (f->session && is_orderly)
+    if (f->session && f->is_orderly)
         session_close(xmpp_session_lose_session(f));
     else if (f->session)
         session_detach(xmpp_session_lose_session(f));
     stream_channel_release(f->channel);
     xmpp_session_free(f);
+}
+
+/* Only the end of a session is bulk work. One that can resume is detached at once. */
+static void xmpp_session_gone(void *arg, bool is_orderly)
+{
+    struct xmpp_session *f = arg;
+    if (f->request)
+        session_request_cancel(STEAL(f->request));
+    f->is_gone = true;
+    f->is_orderly = is_orderly;
+    f->logout.run = xmpp_session_log_out;
+    scheduler_cancel(f->worker, &f->share.task);
+    /* Its last stanzas must not wait: a new login with this resource would discard them. */
+    if (!xmpp_cpu_limit_flush(f, is_orderly))
+        return; /* xmpp_session_released() continues */
+    if (f->session && (is_orderly || !f->flow.is_resumable)) {
+        session_will_end(f->session, is_orderly);
+        scheduler_submit(f->worker, &f->logout, SCHEDULER_PRESENCE);
+    } else {
+        xmpp_session_log_out(&f->logout);
+    }
 }
 
 static void xmpp_session_released(struct xmpp_session *f)

@@ -107,7 +107,11 @@ static void flow_ask_due(struct wheel_timer *timer, void *arg)
     (void)timer;
     if (!f->session)
         return;
-    if (f->flow.is_asked)
+    /* The answer may be in the input that the server has paused. */
+    if (f->flow.is_asked && f->share.is_paused &&
+        (f->share.task.is_waiting || f->share.is_window_closed))
+        flow_set(f, &f->flow.ask, im_worker_settings(f->worker)->answer_ms);
+    else if (f->flow.is_asked)
         xmpp_session_fail(f, STREAM_ERROR_CONNECTION_TIMEOUT, "no acknowledgement");
     else if (session_unacked(f->session) > 0)
         flow_ask(f);

@@ -342,6 +342,12 @@ void loop_at_turn_end(struct loop *loop, struct message *m)
     loop_wake_soon(loop);
 }
 
+void loop_next_turn(struct loop *loop, struct message *m)
+{
+    queue_push(&loop->mail, m);
+    loop_wake_soon(loop);
+}
+
 void loop_drain(struct loop *loop)
 {
     loop->mail_count = 0;

@@ -202,6 +202,36 @@ static void later_stanzas_do_not_wait_for_the_recipient(void **state)
     IMWORLD_UNTIL(t->b.w, newest_for_alice(&t->b) > before);
 }
 
+static void a_receipt_that_falls_back_arrives_once(void **state)
+{
+    struct test *t = *state;
+    gather(t);
+    imcluster_sign_in(&t->c, &t->a2, N2, "alice", "w");
+    session_set_carbons(t->a2.session, true);
+    relay(t, ALICE "/x", "receipt");
+    relay(t, ALICE "/x", "marker");
+    imclient_say(&t->b, ALICE "/x", "message");
+    imclient_await(&t->a, FROM_BOB "message");
+    imclient_await(&t->a2, FROM_BOB "message [received]");
+    assert_int_equal(imclient_times(&t->a, FROM_BOB "receipt"), 1);
+    assert_int_equal(imclient_times(&t->a, FROM_BOB "marker"), 1);
+    assert_int_equal(imclient_times(&t->a2, FROM_BOB "marker [received]"), 1);
+    acknowledge(&t->a);
+    IMWORLD_UNTIL(t->b.w, newest_for_alice(&t->b) == 0);
+}
+
+static void its_unconfirmed_row_goes_to_the_next_session(void **state)
+{
+    struct test *t = *state;
+    gather(t);
+    relay(t, ALICE, "receipt");
+    imclient_say(&t->b, ALICE, "message");
+    imclient_await(&t->a, FROM_BOB "message");
+    session_close(t->a.session);
+    imcluster_sign_in(&t->c, &t->a2, N1, "alice", "w");
+    IMWORLD_UNTIL(t->a2.w, imclient_times(&t->a2, FROM_BOB "receipt [late]") == 1);
+}
+
 static void a_chat_state_stays_behind_a_receipt_that_falls_back(void **state)
 {
     struct test *t = *state;
@@ -288,6 +318,8 @@ int main(void)
         CASE(receipts_do_not_overflow_a_slow_recipient),
         CASE(a_hung_node_delays_no_message_to_others),
         CASE(later_stanzas_do_not_wait_for_the_recipient),
+        CASE(a_receipt_that_falls_back_arrives_once),
+        CASE(its_unconfirmed_row_goes_to_the_next_session),
         CASE(a_chat_state_stays_behind_a_receipt_that_falls_back),
         CASE(a_lost_receipt_takes_a_confirmed_one_to_the_log),
         CASE(a_node_that_lacks_earlier_entries_delivers_nothing),
