@@ -21,7 +21,7 @@
 
 enum {
     MIGRATION_ITEMS_MAX = 5000,
-    MIGRATION_COST = 250, /* of a command in flight, as in work_window.h */
+    MIGRATION_COST = 125, /* of a command in flight, as in work_window.h */
     /* Work after which other calls get a turn. A shorter one would wait for the timer. */
     MIGRATION_TURN_MS = WHEEL_GRAIN_MS + 1,
     MIGRATION_IDLE_MS = 10000,

@@ -17,7 +17,7 @@
 
 enum {
     WORK_WINDOW_DELAY_US = 10000, /* beyond the network's round trip */
-    WORK_WINDOW_MIN = 2000,
+    WORK_WINDOW_MIN = 1000,
     WORK_WINDOW_INITIAL = 4000,
     WORK_WINDOW_MAX = 50000,       /* all three grow with the round trip */
     WORK_WINDOW_EXPIRY = 10,       /* cost that expires in a millisecond */

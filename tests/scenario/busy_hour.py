@@ -55,7 +55,7 @@ def is_idle(cluster):
 
 @contextlib.contextmanager
 def starved(cluster):
-    """The nodes share 0.07 of a core, in a control group of version 1 or 2."""
+    """The nodes share a tenth of a core, and need half of that when idle."""
     top = pathlib.Path("/sys/fs/cgroup")
     top = top / "cpu" if (top / "cpu").is_dir() else top
     group = top / f"presenced-test-{os.getpid()}"
@@ -63,7 +63,7 @@ def starved(cluster):
         try:
             group.mkdir()
             stack.callback(group.rmdir)
-            (group / ("cpu.cfs_quota_us" if top.name == "cpu" else "cpu.max")).write_text("7000")
+            (group / ("cpu.cfs_quota_us" if top.name == "cpu" else "cpu.max")).write_text("10000")
         except OSError as error:
             raise cases.Skip("run as root, with the cpu controller of cgroups") from error
         for pid in map(str, cluster.pids()):

@@ -93,6 +93,7 @@ static void scheduler_step(struct im_worker *w, struct scheduler_task *task, uin
     metric_observe(q->waited, (double)waited_ms / 1e3);
     s->served = q->served = MAX(q->served, s->served);
     s->is_running = true;
+    s->running_class = class;
     s->cost = s->fanout_cost = 0;
     task->run(task);
     s->is_running = false;
@@ -236,6 +237,8 @@ void scheduler_cancel(struct im_worker *w, struct scheduler_task *task)
 bool scheduler_should_yield(const struct im_worker *w)
 {
     const struct scheduler *s = &w->scheduler;
+    if (s->running_class == SCHEDULER_FLOOD)
+        return s->window.held >= s->window.size;
     return s->waiting_count > 0 && s->cost + monoclock_us() - s->began_us > s->window.size;
 }
 

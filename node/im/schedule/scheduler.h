@@ -64,6 +64,7 @@ struct scheduler {
     uint64_t probed_cost; /* what the probe will release */
     uint64_t cost;        /* of the running task so far */
     uint64_t began_us;
+    enum scheduler_class running_class;
     uint64_t fanout_cost; /* of its current stanza */
     struct metric *delay;
     struct message turn;
