@@ -174,10 +174,13 @@ static void push_channel_log_in(struct push_channel *c, const Admin__PushApp *ap
 {
     CLEANUP(arena_wipe) struct arena arena = {0};
     struct http_client_request request;
-    const char *bearer = push_provider_log_in(app, wallclock_us() / 1000000, &arena, &request);
+    const char *bearer = push_provider_log_in(app, strbuf_span(&c->origin).ptr,
+                                              wallclock_us() / 1000000, &arena, &request);
 
     if (bearer) {
-        push_channel_keep_bearer(c, bearer, PUSH_PROVIDER_APNS_TOKEN_S * 1000ULL);
+        push_channel_keep_bearer(c, bearer,
+                                 c->origin.size ? PUSH_PROVIDER_WEB_TOKEN_S * 1000ULL
+                                                : PUSH_PROVIDER_APNS_TOKEN_S * 1000ULL);
     } else if (request.url) {
         c->is_logging_in = true;
         request.proxy = outbound_proxy_read(im_view(c->worker->im), &arena);
@@ -188,7 +191,8 @@ static void push_channel_log_in(struct push_channel *c, const Admin__PushApp *ap
     }
 }
 
-const char *push_channel_acquire(struct push_channel *c, const Admin__PushApp *app)
+const char *push_channel_acquire(struct push_channel *c, const Admin__PushApp *app,
+                                 const char *origin)
 {
     const uint64_t now_ms = im_worker_now_ms(c->worker);
 
@@ -200,6 +204,11 @@ const char *push_channel_acquire(struct push_channel *c, const Admin__PushApp *a
         c->is_client_stale = c->client != NULL;
     }
     c->version = app->version;
+    if (!span_is(strbuf_span(&c->origin), origin)) {
+        strbuf_clear(&c->origin);
+        strbuf_add_text(&c->origin, origin);
+        c->expires_ms = 0;
+    }
     if (c->is_client_stale) { /* a client cannot be freed inside its callback */
         push_channel_wake_at(c, c->requests ? now_ms + PUSH_CHANNEL_BACKOFF_MIN_MS : now_ms);
         return NULL;

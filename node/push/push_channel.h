@@ -5,6 +5,8 @@
  * Each app has its own HTTP client, because APNs ties a connection to the team, key and topics
  * of its first request. The client is replaced when the app changes or its token is refused.
  *
+ * A Web Push app has a channel for each permitted host, so that one delays no other.
+ *
  * A failure that may concern one device pauses the app only when several devices fail in a row.
  *
  * Threads: that worker. */
@@ -34,6 +36,7 @@ struct push_channel {
     size_t requests;
     uint64_t version; /* of the app that the bearer token belongs to */
     struct strbuf bearer;
+    struct strbuf origin; /* Web Push: for which that token is valid */
     uint64_t bearer_ms, expires_ms;
     uint64_t blocked_ms, backoff_ms;
     unsigned failure_count; /* devices that have failed since the last success */
@@ -44,8 +47,10 @@ struct push_channel {
     bool is_client_stale; /* it is replaced once its requests have ended */
 };
 
-/* The bearer token if a request may be sent now. Otherwise NULL, and changed() follows. */
-const char *push_channel_acquire(struct push_channel *channel, const Admin__PushApp *app);
+/* The bearer token if a request may be sent now. Otherwise NULL, and changed() follows.
+ * origin: of a Web Push endpoint, otherwise "". */
+const char *push_channel_acquire(struct push_channel *channel, const Admin__PushApp *app,
+                                 const char *origin);
 
 /* A doubtful token counts as invalid only if the app, as it is configured now, has delivered a
  * notification, and few tokens were refused since. Otherwise this turns the result into a

@@ -11,6 +11,7 @@
 #include "node/peering/peering_item.h"
 #include "replication/read/read.h"
 #include "replication/read/read_archive_id.h"
+#include "replication/read/read_conversation.h"
 #include "replication/read/read_privacy.h"
 #include "replication/read/read_room.h"
 
@@ -83,6 +84,23 @@ static enum push_content_kind select_room_kind(struct select_job *job, struct sp
                                                                     : PUSH_CONTENT_ROOM;
 }
 
+/* A browser must show each notification, so the server applies the conversation's options. */
+static bool select_is_quiet(const struct select_job *job, struct span user,
+                            enum push_content_kind kind)
+{
+    struct read_conversation_state state = {0};
+
+    if (kind != PUSH_CONTENT_MESSAGE && kind != PUSH_CONTENT_ROOM)
+        return false;
+    (void)read_conversation_state(job->view, user, read_archive_id_tag(job->view, user),
+                                  im_bare(job->sender), READ_CONVERSATION_MUTED_HIDDEN, &state);
+    if (state.is_muted || kind == PUSH_CONTENT_MESSAGE)
+        return state.is_muted;
+    if (state.notify != READ_CONVERSATION_NOTIFY_DEFAULT)
+        return state.notify == READ_CONVERSATION_NOTIFY_MENTIONS;
+    return !job->room || !job->room->config || !read_room_is_group_chat(job->room);
+}
+
 /* l: the device's session, or NULL. */
 static void select_notify(const struct select_job *job, const Admin__PushDevice *device,
                           const struct live_session *l, struct push_select_notice notice)
@@ -90,7 +108,9 @@ static void select_notify(const struct select_job *job, const Admin__PushDevice 
     const uint64_t delay_ms = job->worker->settings.unreached_ms, age_ms = job->event->age_ms;
 
     notice.index = job->event->index;
-    if (notice.kind == PUSH_CONTENT_NONE || notice.index <= device->pushed_index)
+    if (notice.kind == PUSH_CONTENT_NONE || notice.index <= device->pushed_index ||
+        (push_device_is_browser(device) &&
+         select_is_quiet(job, im_bare(span_text(device->name)), notice.kind)))
         return;
     notice.due_ms = im_worker_now_ms(job->worker);
     if (l && l->has_client && notice.kind != PUSH_CONTENT_CALL && age_ms < delay_ms)

@@ -37,7 +37,7 @@ struct push_target {
     struct notify_entry entries[PUSH_SERVICE_WAITING_MAX];
     size_t count;
     uint64_t last_index, sent_ms, backoff_ms;
-    bool is_apns;
+    enum push_provider provider;
     bool is_busy;    /* see NOTIFY_BUSY_US */
     bool is_waiting; /* the timer runs until the first notification is due */
     struct wheel_timer timer;
@@ -179,7 +179,7 @@ static const char *notify_alert(const struct push_service *s, const struct notif
     return notify_is_call(entry) ? s->settings->call_text : s->settings->alert_text;
 }
 
-/* ---- APNs and FCM ----------------------------------------------------------------------- */
+/* ---- APNs, FCM and Web Push ------------------------------------------------------------- */
 
 /* Returns the device's own delay before a retry. The channel may add that of the app. */
 static uint64_t notify_back_off(struct push_target *t,
@@ -204,10 +204,12 @@ static void notify_responded(const struct http_client_response *response, void *
     if (response->outcome == HTTP_CLIENT_CANCELLED)
         return;
     struct push_provider_result result =
-        push_provider_read_response(t->is_apns, response, &arena);
+        push_provider_read_response(t->provider, response, &arena);
     push_channel_judge_token(channel, &result);
+    /* Users choose their Web Push endpoints, whose failures must not pause other users. */
     push_channel_note(channel, &result, t->sent_ms,
-                      t->backoff_ms == 0 && !(result.is_over_quota && t->is_busy));
+                      t->provider != PUSH_PROVIDER_WEB && t->backoff_ms == 0 &&
+                          !(result.is_over_quota && t->is_busy));
     if (result.verdict <= PUSH_PROVIDER_REFUSED) {
         notify_finish(t, result.verdict);
     } else {
@@ -232,6 +234,7 @@ static void notify_request(struct push_target *t, const Admin__PushApp *app, con
     const struct notify_entry *entry = &t->entries[0];
     const struct push_provider_message message = {
         .token = device->token,
+        .keys = device->options,
         .index = entry->notice.index,
         .archive_tag = entry->notice.archive_tag,
         .type = push_content_name(entry->notice.kind),
@@ -242,7 +245,7 @@ static void notify_request(struct push_target *t, const Admin__PushApp *app, con
         .now_s = wallclock_us() / 1000000};
     struct http_client_request request = push_provider_request(app, bearer, &message, arena);
     request.proxy = outbound_proxy_read(notify_view(s), arena);
-    t->is_apns = push_provider_is_apns(app);
+    t->provider = push_provider_of(app);
     t->is_busy = device->pushed_us + NOTIFY_BUSY_US > wallclock_us();
     t->sent_ms = im_worker_now_ms(s->worker);
     t->channel->requests++;
@@ -258,7 +261,11 @@ static void notify_run_channel(struct push_channel *c)
         const int rc = OBJECT_READ(im_view(c->worker->im), kinds_push_app,
                                    strbuf_span(&c->name), &arena, &app);
         const bool is_wanted = rc == 1 && notify_is_on(t->service);
-        const char *bearer = is_wanted ? push_channel_acquire(c, app) : NULL;
+        const Admin__PushDevice *browser =
+            is_wanted && push_provider_of(app) == PUSH_PROVIDER_WEB ? notify_device(t, &arena)
+                                                                    : NULL;
+        const char *origin = browser ? push_provider_web_origin(browser->token, &arena) : "";
+        const char *bearer = is_wanted ? push_channel_acquire(c, app, origin) : NULL;
         if (is_wanted && !bearer)
             return;
         c->first = t->next;
@@ -266,15 +273,24 @@ static void notify_run_channel(struct push_channel *c)
     }
 }
 
-static struct push_channel *notify_channel(struct push_service *s, const char *app)
+static struct push_channel *notify_channel(struct push_service *s,
+                                           const Admin__PushDevice *device)
 {
-    struct push_channel *c = hashmap_find(&s->channels, span_text(app));
+    CLEANUP(arena_wipe) struct arena arena = {0};
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+    const Admin__PushApp *app = NULL;
+    const char *host = NULL;
 
+    if (push_device_is_browser(device) &&
+        OBJECT_READ(notify_view(s), kinds_push_app, span_text(device->app), &arena, &app) == 1)
+        host = push_provider_web_host(app, span_text(device->token));
+    strbuf_printf(&key, "%s\n%s", device->app, host ? host : "");
+    struct push_channel *c = hashmap_find(&s->channels, strbuf_span(&key));
     if (!c) {
         c = mem_zeroed(1, sizeof(*c));
         *c = (struct push_channel){.worker = s->worker, .changed = notify_run_channel};
-        strbuf_add_text(&c->name, app);
-        (void)hashmap_set(&s->channels, span_text(app), c);
+        strbuf_add_text(&c->name, device->app);
+        (void)hashmap_set(&s->channels, strbuf_span(&key), c);
     }
     return c;
 }
@@ -288,7 +304,7 @@ static void notify_advance(struct push_target *t)
     const Admin__PushDevice *device = notify_prepare(t, &arena);
 
     if (device && device->app[0]) {
-        struct push_channel *c = t->channel = notify_channel(s, device->app);
+        struct push_channel *c = t->channel = notify_channel(s, device);
         t->next = NULL;
         *(c->first ? &c->last->next : &c->first) = t;
         c->last = t;
@@ -413,6 +429,7 @@ void push_service_free(struct push_service *s)
     for (size_t at = 0; hashmap_next(&s->channels, &at, NULL, &value);) {
         struct push_channel *c = value;
         strbuf_done(&c->name);
+        strbuf_done(&c->origin);
         strbuf_wipe(&c->bearer);
         free(c);
     }

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""APNs and FCM on loopback, over HTTP/2. They enforce the rules that Apple and Google document."""
+"""APNs, FCM and a Web Push service on loopback, over HTTP/2. They enforce the documented rules."""
 
 import contextlib
 import json
@@ -16,6 +16,7 @@ import h2.connection
 import h2.events
 import h2.settings
 from jwcrypto import jwk, jws
+from jwcrypto.common import base64url_decode, base64url_encode
 from server import free_address, make_certificate
 
 TEAM, KEY_ID, TOPIC, PROJECT = "TEAM123456", "KEY1234567", "test.im.app", "im-test"
@@ -134,6 +135,8 @@ class Providers:
             headers, body = requests.pop(event.stream_id)
             if headers[":path"].startswith("/3/"):
                 status, answer, extra = self.apns(connection, headers, bytes(body))
+            elif headers[":path"].startswith("/web/"):
+                status, answer, extra = self.web_push(headers, bytes(body))
             else:
                 handle = self.token if headers[":path"] == "/token" else self.fcm
                 status, answer, extra = handle(headers, bytes(body))
@@ -178,6 +181,29 @@ class Providers:
                 return status, {"reason": reason}, {}
         self.ttls[path[1]] = int(headers.get("apns-expiration", "0")) - time.time()
         return self.deliver(path[1], json.loads(body), None)
+
+    def web_push(self, headers: dict[str, str], body: bytes) -> tuple[int, object, dict[str, str]]:
+        """RFC 8030 and RFC 8292. The payload is the encrypted body, with the sender's key."""
+        credentials = re.fullmatch(r"vapid t=(\S+), k=(\S+)", headers.get("authorization", ""))
+        if not credentials:
+            return 401, None, {}
+        point = base64url_decode(credentials[2])
+        x, y = base64url_encode(point[1:33]), base64url_encode(point[33:])
+        key = jwk.JWK(kty="EC", crv="P-256", x=x, y=y)
+        _, claims = verified(credentials[1], key, "ES256") or ({}, {})
+        if (
+            claims.get("aud") != self.url
+            or not 0 < claims["exp"] - time.time() <= 86400
+            or not claims["sub"].startswith(("mailto:", "https:"))
+            or headers.get("content-encoding") != "aes128gcm"
+            or len(body) > PAYLOAD_MAX
+        ):
+            self.violations.append(headers)
+            return 400, None, {}
+        endpoint = self.url + headers[":path"]
+        self.ttls[endpoint] = int(headers["ttl"])
+        status, answer, extra = self.deliver(endpoint, (credentials[2], body), None)
+        return 201 if status == 200 else status, answer, extra
 
     def token(self, headers, body):
         form = dict(urllib.parse.parse_qsl(body.decode()))

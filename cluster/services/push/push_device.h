@@ -44,3 +44,8 @@ char *push_device_name(struct span user, const Admin__PushDevice *device, struct
 void push_device_stage(struct object_batch *batch, const Admin__PushDevice *device,
                        Store__ObjectOp__Mode mode);
 void push_device_stage_removal(struct object_batch *batch, const Admin__PushDevice *device);
+
+static inline bool push_device_is_browser(const Admin__PushDevice *device)
+{
+    return device->app[0] && device->options[0];
+}

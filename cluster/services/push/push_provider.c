@@ -5,10 +5,13 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <strings.h>
 
 #include "base/util/cleanup.h"
 #include "base/util/utf8.h"
 #include "proto/auth/jwt/jwt_assertion.h"
+#include "proto/auth/web_push.h"
+#include "proto/http/url_place.h"
 #include "replication/read/read_archive_id.h"
 
 #define PROVIDER_ALPHANUMERIC "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
@@ -19,6 +22,7 @@ enum {
     PROVIDER_REASON_MAX = 200,
     PROVIDER_ASSERTION_S = 3600,
     PROVIDER_FCM_QUOTA_WAIT_S = 60, /* without a Retry-After header */
+    PROVIDER_HTTPS_PORT = 443,
     PROVIDER_APNS_TOKEN_MAX = 200,
     PROVIDER_FCM_TOKEN_MAX = 1023,
 };
@@ -76,6 +80,60 @@ static bool provider_has_key(const char *pem, const char *algorithm)
 
 /* ---- Configuration ---------------------------------------------------------------------- */
 
+/* The few bytes that a host may have leave libcurl no other reading of the URL. */
+static bool provider_read_place(struct span text, struct url_place *ret_place)
+{
+    return url_place_parse(text, PROVIDER_HTTPS_PORT, ret_place) &&
+           provider_is_made_of(ret_place->host, PROVIDER_ALPHANUMERIC ".-");
+}
+
+const char *push_provider_web_host(const Admin__PushApp *app, struct span endpoint)
+{
+    static const char *const known[] = {"fcm.googleapis.com", "notify.windows.com",
+                                        "push.services.mozilla.com", "push.apple.com"};
+    struct url_place asked, listed;
+
+    if (!span_has_prefix(endpoint, SPAN("https://")) || !provider_read_place(endpoint, &asked))
+        return NULL;
+    for (size_t i = 0; i < (app->n_hosts ? app->n_hosts : COUNT_OF(known)); i++) {
+        const char *entry = app->n_hosts ? app->hosts[i] : known[i];
+        if (!provider_read_place(span_text(entry), &listed) || listed.port != asked.port ||
+            listed.host.size > asked.host.size)
+            continue;
+        const size_t at = asked.host.size - listed.host.size;
+        if ((at == 0 || asked.host.ptr[at - 1] == '.') &&
+            strncasecmp(asked.host.ptr + at, listed.host.ptr, listed.host.size) == 0)
+            return entry;
+    }
+    return NULL;
+}
+
+const char *push_provider_web_origin(const char *endpoint, struct arena *arena)
+{
+    CLEANUP(strbuf_done) struct strbuf origin = {0};
+    struct url_place place;
+
+    if (provider_read_place(span_text(endpoint), &place))
+        (void)url_place_origin(span_of(endpoint, strlen(endpoint) - place.rest.size), &origin);
+    return arena_text(arena, strbuf_span(&origin));
+}
+
+static const char *provider_web_fault(const Admin__PushApp *app)
+{
+    struct url_place place;
+
+    if (!provider_has_key(app->key, "ES256"))
+        return "key is not a P-256 private key in PEM";
+    if (!span_has_prefix(span_text(app->contact), SPAN("mailto:")) &&
+        !provider_is_https(app->contact))
+        return "a Web Push app needs a contact that starts with mailto: or https://";
+    for (size_t i = 0; i < app->n_hosts; i++)
+        if (strchr(app->hosts[i], '/') ||
+            !provider_read_place(span_text(app->hosts[i]), &place))
+            return "each of hosts must be HOST or HOST:PORT, without a scheme or wildcard";
+    return app->url[0] ? "a Web Push app has hosts in place of url" : NULL;
+}
+
 const char *push_provider_fault(const Admin__PushApp *app)
 {
     if (app->url[0] && !provider_is_https(app->url))
@@ -83,9 +141,11 @@ const char *push_provider_fault(const Admin__PushApp *app)
     if (app->ca_certificate[0] && (!strstr(app->ca_certificate, "BEGIN CERTIFICATE") ||
                                    strstr(app->ca_certificate, "PRIVATE KEY")))
         return "ca_certificate must hold PEM certificates and no key";
-    if (push_provider_is_apns(app) && !provider_has_key(app->key, "ES256"))
+    if (push_provider_of(app) == PUSH_PROVIDER_WEB)
+        return provider_web_fault(app);
+    if (push_provider_of(app) == PUSH_PROVIDER_APNS && !provider_has_key(app->key, "ES256"))
         return "key is not an APNs signing key (a .p8 file with a P-256 key)";
-    if (push_provider_is_apns(app))
+    if (push_provider_of(app) == PUSH_PROVIDER_APNS)
         return provider_is_name(app->key_id) && provider_is_name(app->team_id) &&
                        provider_is_name(app->topic)
                    ? NULL
@@ -102,7 +162,9 @@ const char *push_provider_fault(const Admin__PushApp *app)
 
 bool push_provider_is_token(const Admin__PushApp *app, struct span token)
 {
-    return push_provider_is_apns(app)
+    if (push_provider_of(app) == PUSH_PROVIDER_WEB)
+        return push_provider_web_host(app, token) != NULL;
+    return push_provider_of(app) == PUSH_PROVIDER_APNS
                ? token.size <= PROVIDER_APNS_TOKEN_MAX &&
                      provider_is_made_of(token, "0123456789abcdefABCDEF")
                : token.size <= PROVIDER_FCM_TOKEN_MAX &&
@@ -120,14 +182,21 @@ static struct http_client_request provider_request_for(const Admin__PushApp *app
                                         .response_max = PROVIDER_RESPONSE_MAX};
 }
 
-const char *push_provider_log_in(const Admin__PushApp *app, uint64_t now_s, struct arena *arena,
-                                 struct http_client_request *ret_request)
+const char *push_provider_log_in(const Admin__PushApp *app, const char *origin, uint64_t now_s,
+                                 struct arena *arena, struct http_client_request *ret_request)
 {
     CLEANUP(strbuf_wipe) struct strbuf jws = {0};
     CLEANUP(provider_release) json_t *claims = NULL;
 
     *ret_request = provider_request_for(app);
-    if (push_provider_is_apns(app)) {
+    if (push_provider_of(app) == PUSH_PROVIDER_WEB) {
+        claims = json_pack("{s:s,s:s,s:I}", "aud", origin, "sub", app->contact, "exp",
+                           (json_int_t)now_s + 2LL * PUSH_PROVIDER_WEB_TOKEN_S);
+        return jwt_assertion_sign(span_text(app->key), "", claims, &jws)
+                   ? provider_format(arena, "t=%s, k=%s", jws.data, app->public_key)
+                   : NULL;
+    }
+    if (push_provider_of(app) == PUSH_PROVIDER_APNS) {
         claims = json_pack("{s:s,s:I}", "iss", app->team_id, "iat", (json_int_t)now_s);
         return jwt_assertion_sign(span_text(app->key), app->key_id, claims, &jws)
                    ? arena_text(arena, strbuf_span(&jws))
@@ -159,10 +228,21 @@ struct http_client_request push_provider_request(const Admin__PushApp *app, cons
     const char **headers = arena_zeroed(arena, HEADERS_MAX * sizeof(*headers));
     const char *id = read_archive_id_text(arena, m->archive_tag, m->index).ptr;
     CLEANUP(provider_release) json_t *payload = NULL;
+    CLEANUP(strbuf_done) struct strbuf encrypted = {0};
+    const bool is_web = push_provider_of(app) == PUSH_PROVIDER_WEB;
 
-    headers[0] = provider_format(arena, "Authorization: Bearer %s", bearer);
-    headers[1] = "Content-Type: application/json";
-    if (push_provider_is_apns(app)) {
+    headers[0] =
+        provider_format(arena, "Authorization: %s %s", is_web ? "vapid" : "Bearer", bearer);
+    headers[1] =
+        is_web ? "Content-Type: application/octet-stream" : "Content-Type: application/json";
+    if (is_web) {
+        request.url = m->token;
+        headers[2] = "Content-Encoding: aes128gcm";
+        headers[3] = provider_format(arena, "TTL: %" PRIu32, m->ttl_s);
+        headers[4] = "Urgency: high";
+        payload = json_pack("{s:s,s:s,s:s*,s:s}", "stanza_id", id, "type", m->type, "sender",
+                            m->sender, "text", m->text ? m->text : m->alert_text);
+    } else if (push_provider_of(app) == PUSH_PROVIDER_APNS) {
         request.url = provider_format(arena, "%s/3/device/%s",
                                       app->url[0]    ? app->url
                                       : app->sandbox ? "https://api.sandbox.push.apple.com"
@@ -190,6 +270,10 @@ struct http_client_request push_provider_request(const Admin__PushApp *app, cons
     request.headers = headers;
     request.body = span_text(arena_text(arena, span_text(body ? body : "{}")));
     free(body);
+    if (is_web) { /* after a failure the body is empty, which still wakes the browser */
+        (void)web_push_encrypt(span_text(m->keys), request.body, &encrypted);
+        request.body = arena_copy(arena, strbuf_span(&encrypted));
+    }
     return request;
 }
 
@@ -255,45 +339,48 @@ static const char *provider_fcm_reason(const json_t *error)
 }
 
 struct push_provider_result
-push_provider_read_response(bool is_apns, const struct http_client_response *response,
-                            struct arena *arena)
+push_provider_read_response(enum push_provider provider,
+                            const struct http_client_response *response, struct arena *arena)
 {
     static const struct {
-        bool is_apns;
+        enum push_provider provider;
         int status;
         const char *reason; /* NULL: any */
         enum push_provider_verdict verdict;
     } rules[] = {
-        {true, 410, NULL, PUSH_PROVIDER_DEAD_TOKEN},
-        {true, 400, "BadDeviceToken", PUSH_PROVIDER_DEAD_TOKEN},
-        {true, 400, "IdleTimeout", PUSH_PROVIDER_RETRY_DEVICE},
-        {true, 403, "ExpiredProviderToken", PUSH_PROVIDER_RENEW_BEARER},
-        {true, 403, NULL, PUSH_PROVIDER_RETRY_APP},
-        {true, 429, "TooManyRequests", PUSH_PROVIDER_RETRY_DEVICE},
-        {true, 429, "TooManyProviderTokenUpdates", PUSH_PROVIDER_RETRY_APP},
-        {false, 404, "UNREGISTERED", PUSH_PROVIDER_DEAD_TOKEN},
-        {false, 400, "BAD_TOKEN", PUSH_PROVIDER_DEAD_TOKEN},
-        {false, 401, "THIRD_PARTY_AUTH_ERROR", PUSH_PROVIDER_REFUSED},
-        {false, 401, NULL, PUSH_PROVIDER_RENEW_BEARER},
+        {PUSH_PROVIDER_APNS, 410, NULL, PUSH_PROVIDER_DEAD_TOKEN},
+        {PUSH_PROVIDER_APNS, 400, "BadDeviceToken", PUSH_PROVIDER_DEAD_TOKEN},
+        {PUSH_PROVIDER_APNS, 400, "IdleTimeout", PUSH_PROVIDER_RETRY_DEVICE},
+        {PUSH_PROVIDER_APNS, 403, "ExpiredProviderToken", PUSH_PROVIDER_RENEW_BEARER},
+        {PUSH_PROVIDER_APNS, 403, NULL, PUSH_PROVIDER_RETRY_APP},
+        {PUSH_PROVIDER_APNS, 429, "TooManyRequests", PUSH_PROVIDER_RETRY_DEVICE},
+        {PUSH_PROVIDER_APNS, 429, "TooManyProviderTokenUpdates", PUSH_PROVIDER_RETRY_APP},
+        {PUSH_PROVIDER_FCM, 404, "UNREGISTERED", PUSH_PROVIDER_DEAD_TOKEN},
+        {PUSH_PROVIDER_FCM, 400, "BAD_TOKEN", PUSH_PROVIDER_DEAD_TOKEN},
+        {PUSH_PROVIDER_FCM, 401, "THIRD_PARTY_AUTH_ERROR", PUSH_PROVIDER_REFUSED},
+        {PUSH_PROVIDER_FCM, 401, NULL, PUSH_PROVIDER_RENEW_BEARER},
+        {PUSH_PROVIDER_WEB, 404, NULL, PUSH_PROVIDER_DEAD_TOKEN},
+        {PUSH_PROVIDER_WEB, 410, NULL, PUSH_PROVIDER_DEAD_TOKEN},
     };
+    const bool is_fcm = provider == PUSH_PROVIDER_FCM;
     CLEANUP(provider_release) json_t *body = provider_body(response);
     const int status = response->outcome == HTTP_CLIENT_ANSWERED ? response->status : 0;
-    const char *reason = is_apns ? provider_text(body, "reason")
+    const char *reason = !is_fcm ? provider_text(body, "reason")
                                  : provider_fcm_reason(json_object_get(body, "error"));
 
-    if (status == 200)
+    if (status == 200 || (provider == PUSH_PROVIDER_WEB && status / 100 == 2))
         return (struct push_provider_result){.verdict = PUSH_PROVIDER_SENT, .error = ""};
     struct push_provider_result result = provider_failure(response, reason, arena);
     result.is_over_quota = status == 429;
     result.verdict =
         status && status < 500 && status != 429 ? PUSH_PROVIDER_REFUSED : PUSH_PROVIDER_RETRY;
-    if (!is_apns && status == 429 && result.wait_s == 0)
+    if (is_fcm && status == 429 && result.wait_s == 0)
         result.wait_s = PROVIDER_FCM_QUOTA_WAIT_S;
     for (size_t i = COUNT_OF(rules); i-- > 0;) /* the first match wins */
-        if (rules[i].is_apns == is_apns && rules[i].status == status &&
+        if (rules[i].provider == provider && rules[i].status == status &&
             (!rules[i].reason || strcmp(rules[i].reason, reason) == 0))
             result.verdict = rules[i].verdict;
-    result.is_token_doubtful =
-        is_apns && status == 400 && result.verdict == PUSH_PROVIDER_DEAD_TOKEN;
+    result.is_token_doubtful = provider == PUSH_PROVIDER_APNS && status == 400 &&
+                               result.verdict == PUSH_PROVIDER_DEAD_TOKEN;
     return result;
 }

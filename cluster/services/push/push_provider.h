@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The HTTP interfaces of APNs (token-based provider API) and FCM (HTTP v1): builds requests and
- * interprets responses. Pure; results are in the arena. */
+/* The HTTP interfaces of APNs (token-based provider API), FCM (HTTP v1) and Web Push (RFC 8030,
+ * RFC 8292): builds requests and interprets responses. No I/O; results are in the arena. */
 #pragma once
 
 #include "base/util/arena.h"
@@ -9,9 +9,14 @@
 
 /* Apple requires a new provider token every 20 to 60 minutes. */
 enum { PUSH_PROVIDER_APNS_TOKEN_S = 40 * 60 };
+/* A VAPID token is used for this long, and is valid for twice as long. */
+enum { PUSH_PROVIDER_WEB_TOKEN_S = 6 * 3600 };
+
+enum push_provider { PUSH_PROVIDER_APNS, PUSH_PROVIDER_FCM, PUSH_PROVIDER_WEB };
 
 struct push_provider_message {
-    const char *token;           /* of the device */
+    const char *token;           /* of the device; for Web Push, its endpoint */
+    const char *keys;            /* for Web Push; see web_push.h */
     uint64_t index, archive_tag; /* for read_archive_id_text() */
     const char *type;            /* push_content_name() */
     const char *sender, *text;   /* NULL: not included */
@@ -44,10 +49,15 @@ struct push_provider_result {
 const char *push_provider_fault(const Admin__PushApp *app);
 bool push_provider_is_token(const Admin__PushApp *app, struct span token);
 
-/* Returns the bearer token for APNs. For FCM returns NULL and the request that obtains one; its
- * url is NULL if the key is unusable. */
-const char *push_provider_log_in(const Admin__PushApp *app, uint64_t now_s, struct arena *arena,
-                                 struct http_client_request *ret_request);
+/* The entry of the app's hosts that permits a Web Push endpoint, or NULL. */
+const char *push_provider_web_host(const Admin__PushApp *app, struct span endpoint);
+/* The origin of such an endpoint. */
+const char *push_provider_web_origin(const char *endpoint, struct arena *arena);
+
+/* Returns the bearer token for APNs, or the VAPID credentials for an origin. For FCM returns
+ * NULL and the request that obtains one; its url is NULL if the key is unusable. */
+const char *push_provider_log_in(const Admin__PushApp *app, const char *origin, uint64_t now_s,
+                                 struct arena *arena, struct http_client_request *ret_request);
 struct push_provider_result
 push_provider_read_login(const struct http_client_response *response, struct arena *arena);
 
@@ -55,10 +65,12 @@ struct http_client_request push_provider_request(const Admin__PushApp *app, cons
                                                  const struct push_provider_message *message,
                                                  struct arena *arena);
 struct push_provider_result
-push_provider_read_response(bool is_apns, const struct http_client_response *response,
-                            struct arena *arena);
+push_provider_read_response(enum push_provider provider,
+                            const struct http_client_response *response, struct arena *arena);
 
-static inline bool push_provider_is_apns(const Admin__PushApp *app)
+static inline enum push_provider push_provider_of(const Admin__PushApp *app)
 {
-    return strcmp(app->type, "apns") == 0;
+    return strcmp(app->type, "apns") == 0      ? PUSH_PROVIDER_APNS
+           : strcmp(app->type, "webpush") == 0 ? PUSH_PROVIDER_WEB
+                                               : PUSH_PROVIDER_FCM;
 }

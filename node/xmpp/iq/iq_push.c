@@ -16,6 +16,7 @@
 #include "node/im/core/packet.h"
 #include "node/im/remote/remote_domain.h"
 #include "node/xmpp/core/xmpp_session_state.h"
+#include "proto/auth/web_push.h"
 #include "proto/xml/xml_writer.h"
 #include "proto/xmpp/core/dataform.h"
 #include "proto/xmpp/core/xmpp_ns.h"
@@ -76,6 +77,21 @@ static bool enable_refuse(const struct xmpp_iq *iq, enum stanza_error_condition 
     return false;
 }
 
+static bool enable_read_keys(const struct xmpp_iq *iq, const struct xml_node *form,
+                             Admin__PushDevice *device)
+{
+    CLEANUP(strbuf_done) struct strbuf keys = {0};
+    const struct span point = dataform_value(dataform_field(form, "p256dh"), iq->arena);
+    const struct span secret = dataform_value(dataform_field(form, "auth"), iq->arena);
+
+    if (point.size && secret.size)
+        strbuf_printf(&keys, "%.*s %.*s", SPAN_ARG(point), SPAN_ARG(secret));
+    device->options = arena_text(iq->arena, strbuf_span(&keys));
+    return web_push_are_keys(strbuf_span(&keys)) ||
+           enable_refuse(iq, STANZA_ERROR_BAD_REQUEST,
+                         "the fields p256dh and auth are not a subscription's keys");
+}
+
 static bool enable_read_app(const struct xmpp_iq *iq, const struct xml_node *form,
                             Admin__PushDevice *device)
 {
@@ -87,10 +103,14 @@ static bool enable_read_app(const struct xmpp_iq *iq, const struct xml_node *for
         OBJECT_READ(xmpp_iq_view(iq), kinds_push_app, name, iq->arena, &app) != 1)
         return enable_refuse(iq, STANZA_ERROR_ITEM_NOT_FOUND,
                              "the field app names no push app");
+    const bool is_web = push_provider_of(app) == PUSH_PROVIDER_WEB;
     if (!push_provider_is_token(app, span_text(device->token)))
-        return enable_refuse(iq, STANZA_ERROR_BAD_REQUEST, "the node is not a device token");
+        return is_web ? enable_refuse(iq, STANZA_ERROR_NOT_ALLOWED,
+                                      "this push service is not permitted")
+                      : enable_refuse(iq, STANZA_ERROR_BAD_REQUEST,
+                                      "the node is not a device token");
     device->app = app->name;
-    return true;
+    return !is_web || enable_read_keys(iq, form, device);
 }
 
 static bool enable_read_service(const struct xmpp_iq *iq, const struct xml_node *form,

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Push notifications (XEP-0357): a client's <enable/> and <disable/>, and the requests to its
  * push service. A registration at the user's own domain is for APNs or FCM: its node is the
- * device token, and the form field `app` names the app.
+ * device token, and the form field `app` names the app. For Web Push the node is the endpoint,
+ * and the fields `p256dh` and `auth` have the keys.
  *
  * Threads: the given worker. */
 #pragma once
