@@ -47,7 +47,7 @@ API_TASKS = {
     "Archives and compliance": "Archive Retention Compliance Feed AuditRecord AuditSyslog",
     "Backup and restore": "BackupSchedule ScheduledBackup Backup Restore PartialRestore Deletion",
     "Nodes and settings": "Cluster Node Group GroupDescription Setting Authority Time "
-                          "OutboundProxy",
+                          "OutboundProxy Branding",
     "Monitoring": "Health Check Diag Log",
     "Client configuration": "UcService ServiceProfile CentralProfile JabberConfig RemoteAccess",
     "Telephony": "TelephonyCluster PhonePresence Line SipTrunk PresenceGateway Sip IncomingAcl "

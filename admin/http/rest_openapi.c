@@ -180,6 +180,8 @@ static void rest_openapi_add_rules(json_t *schema, const struct object_field *fi
     for (size_t i = 0; i < COUNT_OF(marks); i++)
         if (field->flags & marks[i].flags)
             rest_openapi_set(schema, marks[i].key, json_true());
+    if (field->format == OBJECT_FORMAT_IMAGE)
+        rest_openapi_set(schema, "x-image", json_true());
     if (field->help)
         rest_openapi_set(schema, "description", json_string(field->help));
     if (field->choices)

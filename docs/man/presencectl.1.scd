@@ -483,6 +483,9 @@ and *update*.
 *syslog show*, *syslog update* _OPTION_...
 	Show or set the syslog server that gets the audit trail.
 
+*branding show*, *branding update* _OPTION_...
+	Show or set the company's name, logo and login notice.
+
 *proxy show*, *proxy update* _OPTION_...
 	Show or set the outbound proxy for calendars, push notifications, identity providers and S3.
 

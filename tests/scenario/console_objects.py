@@ -115,6 +115,7 @@ def samples(node):
         "line": ({"Number": "1001"}, *described),
         "oauthclient": ({"Redirect URIs": tokens.REDIRECT_URI}, *described),
         "profile": ({}, *described),
+        "branding": (None, "company", "Company", "Acme"),
         "proxy": (None, "port", "Port", "7777"),
         "push": (None, "alertText", "Alert text", "Ping"),
         "push-app": (apns_form(), "topic", "Topic", "test.other"),

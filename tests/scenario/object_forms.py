@@ -23,6 +23,7 @@ from slapd import MANAGER_DN, MANAGER_PASSWORD, PEOPLE, SUFFIX
 from upgrade_site import admin_call, objects_of
 
 started = contextlib.ExitStack()
+LOGO = "data:image/svg+xml;base64,PHN2Zy8+"
 
 
 @functools.cache
@@ -390,6 +391,8 @@ def both_states(s):
                 "team_id": "B" * 10,
                 "topic": "a.b",
                 "sandbox": True,
+                "contact": "mailto:a@b.test",
+                "hosts": b,
                 "url": f"https://{b}",
                 "ca_certificate": ca,
             },
@@ -472,6 +475,7 @@ def both_states(s):
                 "outbound_rows": True,
             },
         ),
+        ("branding", {}, {"company": "a", "logo": LOGO, "login_notice": "a"}),
         ("proxy", {}, {"host": a, "port": 1, "user": "a", "password": secret, "exceptions": b}),
     ]
     telephony = [

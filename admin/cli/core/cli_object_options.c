@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "base/util/cleanup.h"
+#include "proto/http/data_image.h"
 #include "proto/rpc/object/object_value.h"
 
 enum { OPTION_FILE_MAX = 256 * 1024, OPTION_SECRETS = OBJECT_SECRET | OBJECT_PASSWORD };
@@ -93,8 +94,10 @@ const struct cli_flag *cli_object_options(const struct object_kind *kind, bool i
 }
 
 /* Reads a file, or standard input if path is NULL. Drops a byte order mark. */
-static bool option_read_file(const char *path, bool is_one_line, struct strbuf *text)
+static bool option_read_file(const char *path, const struct object_field *field,
+                             struct strbuf *text)
 {
+    const bool is_one_line = !(field->flags & OBJECT_FILE);
     FILE *file = path ? fopen(path, "re") : stdin;
     int c = 0;
 
@@ -102,7 +105,7 @@ static bool option_read_file(const char *path, bool is_one_line, struct strbuf *
         (void)fputs("Secret (not hidden): ", stderr);
     while (file && text->size <= OPTION_FILE_MAX && (c = getc(file)) != EOF &&
            !(is_one_line && c == '\n'))
-        if (c != '\r')
+        if (c != '\r' || field->format == OBJECT_FORMAT_IMAGE)
             strbuf_add_byte(text, (char)c);
     const int failure = !file || ferror(file) ? errno : 0;
     if (file && path)
@@ -151,10 +154,16 @@ static int option_take(struct cli_object_input *input, const struct cli_given *g
 
     if (!is_file)
         strbuf_add_text(&text, given->value);
-    else if (!option_read_file(given->flag->value ? given->value : NULL,
-                               !(field->flags & OBJECT_FILE), &text))
+    else if (!option_read_file(given->flag->value ? given->value : NULL, field, &text))
         return CLI_EXIT_USAGE;
-    return option_set(input, field->name, strbuf_span(&text), arena);
+    if (!is_file || field->format != OBJECT_FORMAT_IMAGE)
+        return option_set(input, field->name, strbuf_span(&text), arena);
+    CLEANUP(strbuf_done) struct strbuf url = {0};
+    if (data_image_write(strbuf_span(&text), &url) && url.size <= field->max)
+        return option_set(input, field->name, strbuf_span(&url), arena);
+    cli_output_error(NULL, "%s is not a PNG, JPEG or SVG image of up to %" PRIu64 " KB",
+                     given->value, field->max / 4 * 3 / 1024);
+    return CLI_EXIT_USAGE;
 }
 
 static int option_ask(const struct cli_command *command, struct cli_object_input *input,

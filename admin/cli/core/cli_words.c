@@ -125,6 +125,7 @@ const struct cli_words_noun cli_words_nouns[] = {
     {"push-app", "Credentials for Apple's and Google's push services"},
     {NULL, "Settings"},
     {"setting", "The cluster's settings"},
+    {"branding", "The company's name, logo and login notice"},
     {"config", "Export and apply the whole configuration as a file"},
     {"completion", "Completion for your shell"},
     {NULL, "Access"},

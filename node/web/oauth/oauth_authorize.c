@@ -202,7 +202,7 @@ static void authorize_show_form(struct oauth_call *call, int status, const char 
         .is_korean = strncmp(a->fields[FIELD_LOCALES].value, "ko", 2) == 0,
         .hidden = a->fields,
         .hidden_count = FIELD_COUNT};
-    oauth_page_reply(call->http, status, &page);
+    oauth_page_reply(call, status, &page);
 }
 
 /* Returns false if there is no key. The implicit grant has no refresh token. */

@@ -2,7 +2,7 @@
 /* The login form of the authorization endpoint. It has no scripts and cannot be framed. */
 #pragma once
 
-#include "cluster/services/http/httpd.h"
+#include "node/web/oauth/oauth_call.h"
 
 struct oauth_page_field {
     const char *name, *value;
@@ -17,8 +17,8 @@ struct oauth_page {
     size_t hidden_count;
 };
 
-void oauth_page_reply(struct httpd_request *request, int status, const struct oauth_page *page);
+void oauth_page_reply(struct oauth_call *call, int status, const struct oauth_page *page);
 
 /* A page with a message instead of the form. details may be "". */
-void oauth_page_notice(struct httpd_request *request, int status, const char *title,
-                       const char *text, const char *details);
+void oauth_page_notice(struct oauth_call *call, int status, const char *title, const char *text,
+                       const char *details);

@@ -66,7 +66,7 @@ static void sso_show_test(struct oauth_call *call)
 {
     const struct sso_login *login = call->state;
     const char *refusal = login->claims.refusal;
-    oauth_page_notice(call->http, refusal[0] ? 403 : 200,
+    oauth_page_notice(call, refusal[0] ? 403 : 200,
                       refusal[0] ? "The test login failed" : "The test login passed",
                       refusal[0] ? refusal : login->account.name, login->claims.attributes);
 }
@@ -124,7 +124,7 @@ void sso_login_refuse(struct sso_login *login, int status, const char *shown)
         shown = status == 503 ? "Single sign-on is unavailable. Try again later."
                               : "The identity provider's response was refused. An "
                                 "administrator finds the reason in the server's log.";
-    oauth_page_notice(login->call->http, status, "Sign-in failed", shown,
+    oauth_page_notice(login->call, status, "Sign-in failed", shown,
                       strbuf_span(&reference).ptr);
 }
 

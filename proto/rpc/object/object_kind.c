@@ -3,6 +3,7 @@
 
 #include "proto/rpc/object/kinds_access.h"
 #include "proto/rpc/object/kinds_backup.h"
+#include "proto/rpc/object/kinds_branding.h"
 #include "proto/rpc/object/kinds_calendar.h"
 #include "proto/rpc/object/kinds_directory.h"
 #include "proto/rpc/object/kinds_feed.h"
@@ -28,7 +29,8 @@ static const struct object_kind_table *const kind_tables[] = {
     &kinds_calendar_table,  /* 190 to 199 */
     &kinds_push_table,      /* 200 to 209 */
     &kinds_backup_table,    /* 210 to 219 */
-    &kinds_proxy_table,     /* 230 to 239 */
+    &kinds_proxy_table,     /* 230 to 234 */
+    &kinds_branding_table,  /* 235 to 239 */
     &kinds_feed_table,      /* 240 to 249 */
     &kinds_webhook_table,   /* 250 */
 };

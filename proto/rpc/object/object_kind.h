@@ -43,6 +43,7 @@ enum object_format {
     OBJECT_FORMAT_MAIL,   /* user@domain */
     OBJECT_FORMAT_URI,    /* scheme:rest, without spaces */
     OBJECT_FORMAT_HOSTS,  /* up to OBJECT_HOSTS_MAX hosts, with commas between them */
+    OBJECT_FORMAT_IMAGE,  /* data_image.h; with OBJECT_FILE */
 };
 enum { OBJECT_HOSTS_MAX = 4 };
 

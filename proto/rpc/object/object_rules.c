@@ -10,6 +10,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/strbuf.h"
 #include "base/util/utf8_char.h"
+#include "proto/http/data_image.h"
 
 enum { RULES_NAME_MAX = 128, RULES_HOST_MAX = 253, RULES_LABEL_MAX = 63 };
 
@@ -227,6 +228,12 @@ static const char *rules_format_fault(enum object_format format, const char *tex
     case OBJECT_FORMAT_MAIL:
         return at && at > text && rules_is_dns_name(at + 1, true) ? NULL
                                                                   : "of the form user@domain";
+    case OBJECT_FORMAT_IMAGE: {
+        CLEANUP(strbuf_done) struct strbuf bytes = {0};
+        return data_image_read(span_text(text), &bytes)
+                   ? NULL
+                   : "a PNG, JPEG or SVG image as a data URL in Base64";
+    }
     case OBJECT_FORMAT_URI:
         return scheme > 0 && text[scheme] == ':' && text[scheme + 1] && !strchr(text, ' ')
                    ? NULL

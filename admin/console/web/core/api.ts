@@ -80,6 +80,7 @@ export interface Schema {
   "x-secret"?: boolean;
   "x-create-only"?: boolean;
   "x-column"?: boolean;
+  "x-image"?: boolean;
   "x-multiline"?: boolean;
   "x-choices"?: string[];
   "x-refers"?: string;

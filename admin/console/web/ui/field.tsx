@@ -156,6 +156,7 @@ function Input(props: InputProps) {
     // of an object: a certificate, a key or a document
     return (
       <FileInput
+        isImage={schema["x-image"]}
         common={{ ...common, placeholder: schema.placeholder }}
         title={title}
         text={textOf(value)}

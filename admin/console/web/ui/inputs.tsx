@@ -74,13 +74,17 @@ function textOfFile(bytes: Uint8Array, isCertificate: boolean): string {
   } catch {
     if (!isCertificate || bytes[0] !== DER_SEQUENCE)
       throw new Error(t("The file is not text in UTF-8 or UTF-16."));
-    const base64 = btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(""));
-    return `-----BEGIN CERTIFICATE-----\n${base64.replace(/.{1,64}/g, "$&\n")}-----END CERTIFICATE-----\n`;
+    return `-----BEGIN CERTIFICATE-----\n${base64(bytes).replace(/.{1,64}/g, "$&\n")}-----END CERTIFICATE-----\n`;
   }
 }
 
-/** Text that is pasted, or read from a file. */
+function base64(bytes: Uint8Array): string {
+  return btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(""));
+}
+
+/** Text that is pasted, or read from a file. An image becomes a data URL. */
 export function FileInput({
+  isImage,
   common,
   title,
   text,
@@ -89,6 +93,7 @@ export function FileInput({
   common: Common;
   title: string;
   text: string;
+  isImage?: boolean;
   set: (text: string) => void;
 }) {
   const [problem, setProblem] = useState("");
@@ -96,10 +101,13 @@ export function FileInput({
     setProblem("");
     if (file && file.size > FILE_BYTES_MAX)
       throw new Error(t("The file is larger than 1 MiB."));
-    if (file)
-      set(
-        textOfFile(new Uint8Array(await file.arrayBuffer()), /certificate/i.test(common.name)),
-      );
+    if (!file) return;
+    const bytes = new Uint8Array(await file.arrayBuffer());
+    set(
+      isImage
+        ? `data:${file.type};base64,${base64(bytes)}`
+        : textOfFile(bytes, /certificate/i.test(common.name)),
+    );
   };
   return (
     <>
