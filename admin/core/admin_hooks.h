@@ -40,10 +40,11 @@ struct admin_hooks_session {
     uint8_t id[ADMIN_HOOKS_ID_SIZE];
     char *user; /* bare JID */
     char *resource;
-    char *protocol; /* "xmpp" */
-    char *address;  /* of the client, "192.0.2.1:50000"; "" while disconnected */
-    char *tls;      /* "TLSv1.3", or "" */
-    char *show;     /* "available", "away", …, "" before the first presence */
+    char *protocol;        /* "xmpp" */
+    char *address;         /* of the client, "192.0.2.1:50000"; "" while disconnected */
+    char *tls;             /* "TLSv1.3", or "" */
+    char *show;            /* "available", "away", …, "" before the first presence */
+    const char *transport; /* static: "TCP", "WebSocket", "BOSH"; or NULL */
     int priority;
     uint64_t node_id;  /* the serving node */
     uint64_t since_us; /* login time, wall clock */

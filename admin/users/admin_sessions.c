@@ -131,6 +131,7 @@ static Admin__Session *session_describe(struct rpc_call *call,
     session->resource = session_text(arena, row->resource);
     session->protocol = session_text(arena, row->protocol);
     session->address = session_text(arena, row->address);
+    session->transport = session_text(arena, row->transport ? row->transport : "");
     session->tls = session_text(arena, row->tls);
     session->show = session_text(arena, row->show);
     session->priority = row->priority;

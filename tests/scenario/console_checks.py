@@ -8,10 +8,11 @@ import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
+import web_client as chat
 from cases import case, expect, wait_for
 from console_page import browser, header, inspect, to_close
 from jobs import add_directory
-from server import DOMAIN, Cluster
+from server import DOMAIN, PASSWORD, ROOT, Cluster
 from slapd import Slapd, person
 
 
@@ -53,6 +54,52 @@ def failures_are_shown_until_they_are_corrected():
         other.ctl("check", "ldap", "backup", may_fail=True)  # newer than the leader's result
         page.see(f"{header('Topology')} .badge", "Healthy")
         wait_for("an unmarked menu", lambda: not page.texts(".menu .count.bad"), 60)
+
+
+@case
+def one_cause_gives_one_finding() -> None:
+    with contextlib.closing(Cluster(3)) as nodes, browser().open(nodes.nodes[0]) as page:
+        nodes.wait_well()
+        served, *others = nodes.nodes
+        served.ctl("check", may_fail=True)
+        page.reload()
+        page.see(".menu a:has(.count)", "Checks")
+        before = set(page.texts(".menu a:has(.count)"))
+        for node, check in zip(others, ("node.others", "raft.quorum"), strict=True):
+            node.kill()
+            page.see(f"[data-node={node.name}]", "DOWN")
+            served.ctl("check", may_fail=True)
+            page.go("nodes")
+            page.see(".problems", f"Check {check} failed")
+            expect(len(page.texts(".problems .bad")) == 1, page.texts(".problems"))
+            marked = set(page.texts(".menu a:has(.count)"))
+            expect(marked - before <= {"Nodes"}, marked, before)
+            page.go("overview")
+            expect(len(page.texts("main .notice")) == 1, page.texts("main .notice"))
+            inspect(page, check)
+
+
+@case
+def a_first_web_session_and_the_settings_are_described() -> None:
+    with contextlib.closing(Cluster(1)) as nodes, browser().open(nodes.nodes[0]) as page:
+        nodes.nodes[0].add_users("alice")
+        with browser().open_url(chat.url(nodes.nodes[0].address)) as alice:
+            chat.log_in(alice, "alice", PASSWORD.format("alice"))
+            for path, text in (("users", "Now"), (f"user/alice@{DOMAIN}", "XMPP · WebSocket")):
+                page.go(path)
+                page.see("td", text)
+        page.go("settings")
+        page.see("td strong", "Archive retention")
+        untitled = page.texts(".settings strong:empty + code")
+        expect(not untitled, "add them to setting_titles.json:", untitled)
+        inspect(page, "titled-settings")
+        page.go("objects/branding")
+        page.press("main", "Edit")
+        page.fill("dialog", {"File for Logo": {"file": str(ROOT / "node/xmpp/web/chat/icon.png")}})
+        filled = "document.querySelector('[name=logo]').value"
+        wait_for("the logo", lambda: page.evaluate(filled).startswith("data:image/png"), 60)
+        expect(page.submit() == "")
+        inspect(page, "branding")
 
 
 if __name__ == "__main__":

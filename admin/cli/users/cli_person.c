@@ -191,8 +191,9 @@ static void person_print(const Admin__User *user, const person_details *p)
     if (p)
         person_print_entry(p);
     person_line("created", cli_output_time(time, user->created_us));
-    person_line("last seen",
-                user->last_seen_us ? cli_output_time(time, user->last_seen_us) : "never");
+    person_line("last seen", user->sessions       ? "now"
+                             : user->last_seen_us ? cli_output_time(time, user->last_seen_us)
+                                                  : "never");
     person_print_list("mechanisms", user->mechanisms, user->n_mechanisms, " ");
     (void)printf("contacts    %u\nwaiting     %u messages\n", user->contacts,
                  user->waiting_messages);

@@ -135,7 +135,9 @@ static void user_rows(struct cli_table *table, const void *answer)
             user->department,
             user->role,
             user->ldap_directory[0] ? user->ldap_directory : "local",
-            user->last_seen_us ? cli_output_time(buffers[3], user->last_seen_us) : "never",
+            user->sessions       ? "now"
+            : user->last_seen_us ? cli_output_time(buffers[3], user->last_seen_us)
+                                 : "never",
         };
         cli_output_row(table, cells);
     }

@@ -60,7 +60,7 @@ function StaleNotice({ live: { status, staleSince } }: { live: Live }) {
 
 function Pages({ live }: { live: Live }) {
   const [asked = "", rest = ""] = useRoute();
-  const problems = useProblems();
+  const problems = useProblems(live);
   const isEmpty = !live.status.isInitialised;
   useEffect(() => {
     if (isEmpty && !asked) location.hash = href("deployment");

@@ -433,6 +433,8 @@ static uint64_t index_last_seen(const struct index_search *s, const struct index
     READ_OWNED Store__UserRow *account = NULL;
     if (read_user(s->view, span_text(record->address), &account) != 1)
         return 0;
+    READ_EACH (read_sessions_of, it, s->view, span_text(record->address), NULL)
+        return UINT64_MAX;
     return account->last_seen_us;
 }
 

@@ -25,10 +25,11 @@
 
 /* Stream details for administrators. The strings are borrowed from the front end. */
 struct frontend_description {
-    const char *protocol; /* "xmpp" */
-    const char *address;  /* of the client: "192.0.2.1:50000" */
-    const char *tls;      /* "TLSv1.3", or "" */
-    const char *show;     /* "available", "away", ...; "" before the first presence */
+    const char *protocol;  /* "xmpp" */
+    const char *address;   /* of the client: "192.0.2.1:50000" */
+    const char *tls;       /* "TLSv1.3", or "" */
+    const char *show;      /* "available", "away", ...; "" before the first presence */
+    const char *transport; /* static: "TCP", "WebSocket", "BOSH"; or NULL */
 };
 
 struct frontend {

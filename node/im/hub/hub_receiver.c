@@ -88,7 +88,7 @@ static void hub_receiver_session_free(struct hub_receiver_session *s)
 static void hub_receiver_describe(void *arg, struct frontend_description *ret_description)
 {
     const struct hub_receiver_session *s = arg;
-    *ret_description = (struct frontend_description){s->protocol, s->address, "", ""};
+    *ret_description = (struct frontend_description){s->protocol, s->address, "", "", NULL};
 }
 
 static void hub_receiver_render_packet(void *arg, const struct packet *p, enum packet_wrap wrap,

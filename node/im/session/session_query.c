@@ -28,7 +28,7 @@ static void session_query_add(struct admin_hooks_ask *ask, const struct live_ses
 {
     const struct session *s = l->session;
     const struct presence *visible = l->is_available ? live_session_visible(l) : NULL;
-    struct frontend_description about = {"", "", "", ""};
+    struct frontend_description about = {"", "", "", "", NULL};
     if (s && s->frontend && s->frontend->describe)
         s->frontend->describe(s->arg, &about);
     about.show = visible ? stanza_payload_show(visible->body) : "";
@@ -39,6 +39,7 @@ static void session_query_add(struct admin_hooks_ask *ask, const struct live_ses
         .address = im_command_text(span_text(about.address)),
         .tls = im_command_text(span_text(about.tls)),
         .show = im_command_text(span_text(about.show)),
+        .transport = about.transport,
         .priority = l->is_available && l->shown ? l->shown->priority : 0,
         .node_id = l->node_id,
         .since_us = l->bound_us,

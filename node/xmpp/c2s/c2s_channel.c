@@ -183,7 +183,10 @@ static int c2s_open_channel(struct c2s *c)
         .login_index = c->login_index,
         .is_sso = c->is_sso,
         .lang = xmpp_stream_lang(c->xmpp),
-        .address = span_text(address),
+        .address = span_text(strcmp(port, "0") == 0 ? host : address), /* behind a proxy */
+        .transport = c->listener_kind == C2S_LISTENER_BOSH ? "BOSH"
+                     : c->web                              ? "WebSocket"
+                                                           : "TCP",
         .tls = c->listener_kind == C2S_LISTENER_BOSH
                    ? SPAN("HTTPS")
                    : span_text(bytestream_tls_version(c->stream)),

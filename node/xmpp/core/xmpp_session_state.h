@@ -79,6 +79,7 @@ struct xmpp_session {
     uint64_t archive_tag; /* read_archive_id_tag() */
     bool is_sso;          /* logged in by single sign-on */
     char *address, *tls;
+    const char *transport;
     char *failover_target; /* failover target as host:port; kept until sent to the client */
     const struct xmpp_metrics *metrics;
     struct pool *pool;

@@ -219,8 +219,11 @@ static void xmpp_session_window(void *arg, bool is_open)
 static void xmpp_session_describe(void *arg, struct frontend_description *ret_description)
 {
     const struct xmpp_session *f = arg;
-    *ret_description = (struct frontend_description){
-        .protocol = "xmpp", .address = f->address, .tls = f->tls, .show = ""};
+    *ret_description = (struct frontend_description){.protocol = "xmpp",
+                                                     .address = f->address,
+                                                     .tls = f->tls,
+                                                     .show = "",
+                                                     .transport = f->transport};
 }
 
 static void xmpp_session_published(void *arg, struct span node)
@@ -535,6 +538,7 @@ int xmpp_session_start(struct im *im, struct stream_channel *channel,
         .channel = channel,
         .login_index = client->login_index,
         .is_sso = client->is_sso,
+        .transport = client->transport,
         .metrics = client->metrics,
         .pool = client->pool,
         .admin = client->admin,

@@ -29,6 +29,7 @@ struct xmpp_session_client {
     struct span lang;                    /* xml:lang of the stream, or SPAN_NONE */
     struct span address;                 /* of the client: "192.0.2.1:50000" */
     struct span tls;                     /* "TLSv1.3" */
+    const char *transport;               /* static; see frontend.h */
     struct span failover_target;         /* failover target as host:port, or empty */
     const struct xmpp_metrics *metrics;  /* outlives the front end */
     struct pool *pool;                   /* for new passwords; outlives the front end */

@@ -27,7 +27,9 @@ export function ContactGroups() {
           <Action
             id="ContactGroupService_AddTeam"
             name={t("Add a team")}
-            text={t("The team's users see each other in a contact group that follows the team.")}
+            text={t(
+              "The team's users see each other in a contact group that follows the team.",
+            )}
             ask={{
               team: { "x-required": true },
               isOpen: { type: "boolean", title: t("Open to all users") },

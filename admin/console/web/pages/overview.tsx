@@ -3,6 +3,7 @@ import { useContext } from "preact/hooks";
 import { capitalize, t } from "../core/i18n";
 import { href } from "../core/links";
 import type { Live } from "../core/live";
+import type { Finding } from "../core/messages";
 import { Chart } from "../ui/chart";
 import { Badge, Hint, Section } from "../ui/widgets";
 import { isFailure, ProblemNotices, Problems } from "./problems";
@@ -14,6 +15,11 @@ export function Overview({ live }: { live: Live }) {
   const problems = useContext(Problems);
   const failures = problems.filter(isFailure);
   const warningCount = problems.length - failures.length;
+  // The cluster's status already has the worst of these, and is newer.
+  const isInStatus = ({ id, seen }: Finding) =>
+    status.isQuorumLost
+      ? ["raft.quorum", "raft.leader", "node.others"].includes(id)
+      : id === "node.others" && status.reason.split(/[: ]/)[0] === seen.split(":")[0];
   const health = status.isQuorumLost
     ? t("No quorum")
     : status.isDegraded
@@ -40,7 +46,7 @@ export function Overview({ live }: { live: Live }) {
             {capitalize(alarm.text)} <Hint text={alarm.hint} />
           </p>
         ))}
-        <ProblemNotices findings={failures} />
+        <ProblemNotices findings={failures.filter((one) => !isInStatus(one))} />
         <Topology live={live} />
         <p class="muted">{capacityText(status.capacity)}</p>
         {warningCount > 0 && (

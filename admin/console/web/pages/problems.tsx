@@ -5,7 +5,7 @@ import { useContext, useEffect, useState } from "preact/hooks";
 import { call } from "../core/api";
 import { capitalize, t } from "../core/i18n";
 import { href } from "../core/links";
-import { ON_ACTION, POLL, useLoad } from "../core/live";
+import { type Live, ON_ACTION, POLL, useLoad } from "../core/live";
 import type { Finding } from "../core/messages";
 import { Hint } from "../ui/widgets";
 
@@ -59,12 +59,37 @@ export const Problems = createContext<Finding[]>([]);
 
 export const isFailure = ({ state }: Finding) => state === "FAIL";
 
-export function useProblems(): Finding[] {
+/** Whether a finding only follows from a lost quorum or a node that is down, which has a finding of its own. */
+function isConsequence(
+  { id, family, node, seen }: Finding,
+  all: Finding[],
+  { nodes }: Live["status"],
+): boolean {
+  const has = (cause: string) => all.some((one) => one.id === cause && isFailure(one));
+  const down = nodes.filter(({ health }) => health === "DOWN");
+  if (id === "raft.quorum") return !has(id) && has("node.others");
+  if (id === "raft.leader" || id === "node.others") return has("raft.quorum");
+  if (!has("raft.quorum") && !has("node.others")) return false;
+  if (id === "node.answers") return down.some(({ name }) => name === node);
+  // "USE: HOST port PORT does not answer[ at ADDRESS]: ERROR", from check_reach.c
+  const [, host = "", at] = /(\S+) port \d+ does not answer(?: at (\S+))?: /.exec(seen) ?? [];
+  return (
+    family === "endpoints" &&
+    down.some(
+      ({ name, address }) => [host, at].includes(address) || host.startsWith(`${name}.`),
+    )
+  );
+}
+
+/** One finding for each cause. */
+export function useProblems({ status }: Live): Finding[] {
   const { data } = useLoad("problems", () => call("CheckService_ListProblems", {}), [
     POLL,
     ON_ACTION,
   ]);
-  const text = JSON.stringify(data?.findings ?? []);
+  const text = JSON.stringify(
+    data?.findings.filter((one, _, all) => !isConsequence(one, all, status)) ?? [],
+  );
   const [findings, setFindings] = useState<Finding[]>([]);
   useEffect(() => setFindings(JSON.parse(text) as Finding[]), [text]);
   return findings;

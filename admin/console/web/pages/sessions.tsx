@@ -15,7 +15,16 @@ export function sessionColumns(): Column<Session>[] {
     ) : (
       <Badge state={t("Disconnected")} tone="warn" />
     );
-  return ["resource", [t("State"), state], "protocol", "address", "node", "sinceUs"];
+  const protocol = (row: Session) =>
+    [row.protocol.toUpperCase(), row.transport].filter(Boolean).join(" · ");
+  return [
+    "resource",
+    [t("State"), state],
+    [t("Protocol"), protocol],
+    "address",
+    "node",
+    "sinceUs",
+  ];
 }
 
 export function EndSession({ user, resource }: Session) {

@@ -9,6 +9,11 @@ import { Action } from "../ui/action";
 import { Table } from "../ui/table";
 import { Check, Loaded, Search, Section, Select } from "../ui/widgets";
 import { previewRetention } from "./archive";
+import TITLES from "./setting_titles.json"; // English and Korean
+
+function titleOf(name: string): string {
+  return (TITLES as Record<string, string[]>)[name]?.[language === "ko" ? 1 : 0] ?? "";
+}
 
 /** Each group has the settings whose names begin with these words. The last one has the rest. */
 function groups(): [title: string, prefixes: string][] {
@@ -136,7 +141,8 @@ function Group({ title, settings }: { title: string; settings: Setting[] }) {
               t("Name"),
               (s) => (
                 <>
-                  {s.currentName}
+                  <strong>{titleOf(s.currentName)}</strong>{" "}
+                  <code class="muted">{s.currentName}</code>
                   <small lang="en">{s.help}</small>
                 </>
               ),
@@ -158,7 +164,9 @@ export function Settings({ argument }: { argument: string }) {
   const titles = groups().map(([title]) => title);
   const matches = ({ name, currentName, help, isSet }: Setting) =>
     (isSet || !isSetOnly) &&
-    `${name} ${currentName} ${help}`.toLowerCase().includes(text.toLowerCase());
+    `${name} ${currentName} ${titleOf(currentName)} ${help}`
+      .toLowerCase()
+      .includes(text.toLowerCase());
   return (
     <>
       <Section title={t("Cluster settings")} command="setting list">

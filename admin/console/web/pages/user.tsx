@@ -121,7 +121,7 @@ function Profile({ person }: { person: Person }) {
           [t("Home node"), homeNode],
           [t("Service profile"), text("serviceProfile")],
           [t("Created"), formatTime(account.createdUs)],
-          [t("Last seen"), formatTime(account.lastSeenUs)],
+          [t("Last seen"), account.sessions ? t("Now") : formatTime(account.lastSeenUs)],
         ]}
       />
     </Section>

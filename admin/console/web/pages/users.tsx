@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { useState } from "preact/hooks";
 import { call, kindOf, ROLES, type Schema } from "../core/api";
-import { t } from "../core/i18n";
+import { formatTime, t } from "../core/i18n";
 import { href } from "../core/links";
 import { POLL } from "../core/live";
 import type { EndUser, EndUserInput, ListUsersRequestInput } from "../core/messages";
@@ -145,7 +145,11 @@ export function Users({ argument }: { argument: string }) {
           "number",
           "role",
           [t("Source"), (row) => row.ldapDirectory || t("Local")],
-          "lastSeenUs",
+          [
+            t("Last seen"),
+            (row) => (row.sessions ? t("Now") : <time>{formatTime(row.lastSeenUs)}</time>),
+            "lastSeenUs",
+          ],
         ]}
       />
     </Section>
