@@ -144,6 +144,7 @@ static void worker_set_load_settings(struct im_settings *ret_settings, void *arg
         .item_nodes_max = settings.item_nodes_max,
         .items_max = settings.items_max,
         .items_size_max = settings.items_size_max,
+        .refuses_calls = !settings.has_calls,
         .unreached_ms = (uint32_t)settings.unreached_ms,
         .silence_ms = (uint32_t)settings.silence_ms,
         .answer_ms = (uint32_t)settings.answer_ms,

@@ -28,6 +28,7 @@ TYPES = {
     ".js": "text/javascript; charset=utf-8",
     ".css": "text/css; charset=utf-8",
     ".svg": "image/svg+xml",
+    ".png": "image/png",
     ".json": "application/json",
     ".txt": "text/plain; charset=utf-8",
 }
@@ -101,8 +102,19 @@ def console_files(modules: pathlib.Path) -> dict[str, bytes]:
     return files
 
 
+def chat_build() -> str:
+    """Changes with the web client's sources and libraries."""
+    paths = [CONSOLE / "package-lock.json", *sorted(CHAT.rglob("*.*"))]
+    sources = b"".join(path.read_bytes() for path in paths if path.is_file())
+    return hashlib.sha256(sources).hexdigest()[:16]
+
+
 def chat_files(modules: pathlib.Path) -> dict[str, bytes]:
-    files = bundle(modules, CHAT, "chat=main.tsx", "--jsx=automatic", "--jsx-import-source=preact")
+    # The scripts share no chunk, because nodes of two releases may serve one page.
+    scripts = ("chat=main.tsx", "call=call/session.ts", "worker=service_worker.ts")
+    options = ("--jsx=automatic", "--jsx-import-source=preact", f'--define:BUILD="{chat_build()}"')
+    files = bundle(modules, CHAT, *scripts, *options)
+    files |= {name: (CHAT / name).read_bytes() for name in ("manifest.json", "icon.png")}
     emojis = json.loads((modules / "unicode-emoji-json/data-by-emoji.json").read_bytes())
     names = [
         (emoji, about["name"])
@@ -111,7 +123,7 @@ def chat_files(modules: pathlib.Path) -> dict[str, bytes]:
     ]
     files["emoji.json"] = json.dumps(names, ensure_ascii=False, separators=(",", ":")).encode()
     files["licenses.txt"] = licences(
-        modules, ["lucide-preact", "preact", "strophe.js", "unicode-emoji-json"]
+        modules, ["lucide-preact", "preact", "sdp", "strophe.js", "unicode-emoji-json"]
     )
     return {f"chat/{name}": data for name, data in files.items()}
 
@@ -139,6 +151,7 @@ def main() -> None:
         '#include "proto/http/static_file.h"\n'
         + c_table("console_assets_files", console_files(modules) if modules else {})
         + c_table("chat_page_files", chat_files(modules) if modules else {})
+        + f'const char chat_page_build[] = "{chat_build()}";\n'
     )
 
 

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The web client's unit tests, in Node.js: merging, counts, styling, mentions and formats."""
 
+import os
 import pathlib
 import subprocess
 import sys
@@ -12,14 +13,16 @@ from browser import need_node, tools
 from cases import case, expect
 from server import ROOT
 
-TESTS = ROOT / "tests/unit/node/xmpp/web/test_chat_model.mjs"
+TESTS = ROOT / "tests/unit/node/xmpp/web"
 
 
 @case
 def unit_tests_pass():
     need_node()
     bundle = subprocess.check_output(
-        [f"{tools()}/.bin/esbuild", TESTS, "--bundle", "--platform=node", "--log-level=warning"]
+        [f"{tools()}/.bin/esbuild", "--bundle", "--platform=node", "--log-level=warning"],
+        input="".join(f'import "{file}";' for file in sorted(TESTS.glob("*.mjs"))).encode(),
+        env={**os.environ, "NODE_PATH": str(tools())},
     )
     done = subprocess.run(["node", "-"], input=bundle, capture_output=True, check=False)
     expect(done.returncode == 0, done.stdout.decode(), done.stderr.decode())

@@ -15,8 +15,8 @@ const browser = await (isFirefox ? firefox.launch({ executablePath, channel: "mo
          "--disable-component-update", "--disable-sync", ...process.argv.slice(4)],
 }));
 const pages = [];
-// Failed connections, and the icon that Firefox seeks for a page without one.
-const EXPECTED = /^(Failed to load resource|WebSocket connection to|Firefox can’t establish|The connection to wss:)|\/favicon\.ico /;
+// Failed connections, the service worker of an untrusted site, and the icon that Firefox seeks for a page without one.
+const EXPECTED = /^(Failed to load resource|An SSL certificate error occurred when fetching the script|WebSocket connection to|Firefox can’t establish|The connection to wss:)|\/favicon\.ico /;
 
 async function addPage(context, url) {
   const page = await context.newPage();
@@ -115,6 +115,9 @@ const commands = {
     for (const key of keys) await page.keyboard.press(key);
   },
   devtools,
+  beforeLoad: async (page, script) => void await page.context().addInitScript(script),
+  choose: (page, selector, value) => page.locator(selector).selectOption(value),
+  inWorker: (page, expression) => page.context().serviceWorkers().at(-1).evaluate(expression),
   attach: (page, selector, path) => page.locator(selector).setInputFiles(path),
   texts: (page, selector) => page.locator(selector).allInnerTexts(),
   hosts: async (page) => [...page.hosts].filter(Boolean), // all that it has contacted

@@ -26,15 +26,15 @@ FUZZ_WALL_S = 180  # all fuzzers together, with --all
 FUZZ_QUICK_RUNS = 3000  # of each fuzzer by default, from a fixed seed
 # Scripts that run when they are asked for.
 BY_NAME = ("desktop", "clean_install", "container", "ansible_role", "api_schema", "smack_client",
-           "company_wallboard", "company_provisioning", "company_tasks", "company_mistakes")
+           "company_wallboard", "company_provisioning", "company_tasks", "company_mistakes",
+           "company_calls")
 FUZZ_RUNS = 1_000_000  # of each fuzzer that is asked for, however long they take
 SCRIPT_LIMIT_S = 900
 SCRIPT_LONG_LIMIT_S = 3600
 BENCH_LIMIT_S = SIM_LIMIT_S = NAMED_SCRIPT_LIMIT_S = 3 * 3600
 SIM_WHOLE = ("lives", "mutants", "services", "crash")  # of the simulator: whole clusters
 OTHERS = ("presenced_tomorrow", "presenced_later", "presenced_libc", "failing_sync", "prober",
-          "passing_time",
-          "judge")  # programs that scenarios want beside ours
+          "passing_time", "judge")  # programs that scenarios want beside ours
 TIDY_WITH_TOOLS = ("shell", "format", "spelling", "faults", "systemd", "python", "console")
 TIDY_OF_OBJECTS = ("names", "cycles")  # need an object for each module, so no unity build
 TIDY_IN_CI = TIDY_WITH_TOOLS + TIDY_OF_OBJECTS

@@ -91,6 +91,13 @@ def look(page, name, selector, text=""):
     expect(not page.evaluate(TOO_WIDE), name, "is too wide:", page.evaluate(TOO_WIDE))
 
 
+def look_in_language(page, name: str) -> None:
+    """In the page's language, at the width of a phone and of a desktop."""
+    for width in (375, 1360):
+        page.resize(width, 800)
+        look(page, f"{name}-{page.evaluate('document.documentElement.lang')}-{width}", "main")
+
+
 def log_in(page, address, password, stays=False):
     """The client's own form and that of the authorization endpoint have the same field."""
     if stays:

@@ -267,6 +267,10 @@ static const struct settings_key keys[] = {
     CONTACT(SECURITY, "contact.security", "security reports"),
     CONTACT(STATUS, "contact.status", "service status pages"),
     CONTACT(SUPPORT, "contact.support", "user support"),
+    SETTINGS_BOOL(struct cluster_settings, has_calls, "calls.enabled", "true",
+                  "Whether users can place and answer Jingle calls, which are not recorded."),
+    SETTINGS_BOOL(struct cluster_settings, relays_web_calls, "calls.relay_only", "false",
+                  "Whether the web client sends all media through a TURN server."),
     SETTINGS_TEXT(struct cluster_settings, calls_services, "calls.services", "",
                   "STUN and TURN servers that clients use for calls, as URIs: "
                   "stun:192.0.2.1 turn:turn.example:3478?transport=udp turns:turn.example"),

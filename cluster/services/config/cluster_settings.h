@@ -182,6 +182,7 @@ struct cluster_settings {
         calls_services[CLUSTER_SETTINGS_SERVICES_SIZE]; /* "stun:192.0.2.1 turn:turn.example" */
     char calls_secret[CLUSTER_SETTINGS_SECRET_SIZE];    /* shared with the TURN servers */
     uint64_t calls_credential_life_ms;
+    bool has_calls, relays_web_calls;
     uint64_t oauth_access_token_ms, oauth_refresh_token_ms;
     uint64_t soap_session_ms, soap_relogin_min_ms, soap_relogin_max_ms;
     char pws_callback_networks[CLUSTER_SETTINGS_NETWORKS_SIZE];

@@ -34,6 +34,7 @@ struct im_settings {
     uint32_t roster_max;        /* items per user: 2,000 */
     bool has_auto_accept;       /* approve subscription requests automatically: false */
     bool shows_offline_phone;   /* show the phones of users who are signed out: false */
+    bool refuses_calls;         /* calls.enabled is off: false */
     bool has_blf_pickup;        /* busy lamps get the details of calls: false */
     uint32_t blf_watchers;      /* enum cluster_settings_blf: contacts */
     uint32_t blocked_max;       /* items per user: 1,000 */

@@ -258,7 +258,10 @@ static void input_dispatch(struct input_stanza *in)
 {
     if (in->stanza.kind == STANZA_MESSAGE)
         displayed_marker_take(in->xmpp, in->arena, &in->stanza, &in->to);
-    if (input_is_of_room(in))
+    if (im_worker_settings(in->xmpp->worker)->refuses_calls &&
+        message_class_starts_call(in->stanza.node))
+        input_answer(in, STANZA_ERROR_POLICY_VIOLATION);
+    else if (input_is_of_room(in))
         input_room(in);
     else if (in->stanza.kind == STANZA_MESSAGE)
         input_message(in);

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/xmpp/web/chat_page.h"
 
+#include <inttypes.h>
+
 #include "base/util/cleanup.h"
 #include "cluster/ha/redirect.h"
 #include "cluster/services/config/cluster_settings.h"
@@ -9,10 +11,13 @@
 #include "cluster/services/edge/edge_policy.h"
 #include "cluster/services/oauth/oauth_keys.h"
 #include "cluster/services/object/object_store.h"
+#include "cluster/services/push/push_device.h"
 #include "node/im/core/im.h"
 #include "node/xmpp/c2s/c2s.h"
 #include "node/xmpp/iq/iq_upload.h"
+#include "proto/http/data_image.h"
 #include "proto/http/url_place.h"
+#include "proto/rpc/object/kinds_branding.h"
 #include "proto/rpc/object/kinds_telephony.h"
 
 #define CHAT_HOST_BYTES "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-."
@@ -132,7 +137,7 @@ static int chat_read_site(const struct c2s_config *config, const struct sockaddr
     return rc < 0 ? rc : chat_add_clusters(view, ret_site);
 }
 
-/* ---- site.json --------------------------------------------------------------------------- */
+/* ---- site.json, manifest and logo -------------------------------------------------------- */
 
 static void chat_write_hosts(struct strbuf *out, const char *key,
                              const struct chat_hosts *hosts)
@@ -157,11 +162,51 @@ static void chat_write_string(struct strbuf *out, struct span text)
     strbuf_add_byte(out, '"');
 }
 
+static void chat_reply(struct http_exchange *x, const char *type, const char *caching,
+                       const struct strbuf *body)
+{
+    const struct http_msg_field fields[] = {
+        {SPAN("content-type"), span_text(type)},
+        {SPAN("cache-control"), span_text(caching)},
+        {SPAN("x-content-type-options"), SPAN("nosniff")},
+        /* An SVG logo that is opened by itself must not run scripts. */
+        {SPAN("content-security-policy"),
+         SPAN("default-src 'none'; style-src 'unsafe-inline'; img-src data:; sandbox")}};
+    http_msg_head(x, 200, fields, COUNT_OF(fields));
+    http_msg_body(x, strbuf_span(body));
+    http_msg_end(x, NULL, 0);
+}
+
+static const Admin__Branding *chat_branding(const struct c2s_config *config,
+                                            struct arena *arena)
+{
+    static const Admin__Branding none = ADMIN__BRANDING__INIT;
+    const Admin__Branding *stored = NULL;
+    return OBJECT_READ(im_view(config->im), kinds_branding, SPAN(""), arena, &stored) == 1
+               ? stored
+               : &none;
+}
+
+/* The page uses the first Web Push app. */
+static void chat_write_push(struct strbuf *out, const struct statedb_view *view,
+                            struct arena *arena)
+{
+    if (!push_device_settings(view, arena)->enabled)
+        return;
+    OBJECT_EACH (kinds_push_app, app, view, NULL) {
+        if (!app->public_key[0])
+            continue;
+        strbuf_add_text(out, "\"push\":{\"app\":");
+        chat_write_string(out, span_text(app->name));
+        strbuf_printf(out, ",\"key\":\"%s\"},", app->public_key);
+        break;
+    }
+}
+
 static void chat_answer_site(const struct c2s_config *config, const struct chat_site *site,
                              const struct cluster_settings *settings, struct http_exchange *x)
 {
-    const struct http_msg_field fields[] = {{SPAN("content-type"), SPAN("application/json")},
-                                            {SPAN("cache-control"), SPAN("no-store")}};
+    const Admin__Branding *branding = chat_branding(config, site->arena);
     CLEANUP(strbuf_done) struct strbuf out = {0}, upload = {0};
     if (config->uploads)
         iq_upload_base(config->uploads, settings, &upload);
@@ -169,16 +214,47 @@ static void chat_answer_site(const struct c2s_config *config, const struct chat_
     chat_write_hosts(&out, "nodes", &site->nodes);
     chat_write_hosts(&out, "telephony", &site->telephony);
     chat_write_hosts(&out, "edge", &site->edge);
+    chat_write_push(&out, im_view(config->im), site->arena);
+    if (branding->logo[0])
+        strbuf_printf(&out, "\"logo\":\"logo?%" PRIu64 "\",", branding->version);
+    strbuf_printf(&out, "\"build\":\"%s\",\"hasCalls\":%s,\"isRelayOnly\":%s,", chat_page_build,
+                  settings->has_calls ? "true" : "false",
+                  settings->relays_web_calls ? "true" : "false");
     strbuf_printf(&out, "\"isPublic\":%s,\"webPort\":%u,\"nodeWebPort\":%u,\"domain\":",
                   site->is_public ? "true" : "false", site->web_port,
                   (unsigned)config->web_port);
     chat_write_string(&out, span_text(config->domain));
     strbuf_add_text(&out, ",\"upload\":");
     chat_write_string(&out, strbuf_span(&upload));
+    strbuf_add_text(&out, ",\"company\":");
+    chat_write_string(&out, span_text(branding->company));
+    strbuf_add_text(&out, ",\"loginNotice\":");
+    chat_write_string(&out, span_text(branding->login_notice));
     strbuf_add_text(&out, "}\n");
-    http_msg_head(x, 200, fields, COUNT_OF(fields));
-    http_msg_body(x, strbuf_span(&out));
-    http_msg_end(x, NULL, 0);
+    chat_reply(x, "application/json", "no-store", &out);
+}
+
+/* Adds the app's name to the members of the static file. */
+static void chat_answer_manifest(const char *company, struct span file, struct http_exchange *x)
+{
+    CLEANUP(strbuf_done) struct strbuf out = {0}, name = {0};
+    strbuf_printf(&name, "%s%sChat", company, company[0] ? " " : "");
+    strbuf_add_text(&out, "{\"name\":");
+    chat_write_string(&out, strbuf_span(&name));
+    strbuf_add_byte(&out, ',');
+    strbuf_add(&out, span_from(file, 1));
+    chat_reply(x, "application/manifest+json", "no-cache", &out);
+}
+
+/* site.json gives each version of the logo another URL. */
+static void chat_answer_logo(const char *logo, struct http_exchange *x)
+{
+    CLEANUP(strbuf_done) struct strbuf bytes = {0};
+    const char *type = data_image_read(span_text(logo), &bytes);
+    if (type)
+        chat_reply(x, type, "max-age=86400", &bytes);
+    else
+        http_msg_answer(x, 404, "text/plain", SPAN("Not found.\n"));
 }
 
 /* ---- Files ------------------------------------------------------------------------------- */
@@ -197,6 +273,7 @@ static void chat_write_policy(struct strbuf *out, const struct chat_site *site)
     const struct chat_hosts *nodes = site->edge.count > 0 ? &none : &site->nodes;
     strbuf_add_text(out, "default-src 'none'; script-src 'self'; style-src 'self'; "
                          "base-uri 'none'; form-action 'none'; frame-ancestors 'none'; "
+                         "manifest-src 'self'; "
                          "img-src 'self' blob:; media-src blob:; connect-src 'self'");
     chat_write_sources(out, "wss", nodes);
     chat_write_sources(out, "https", nodes);
@@ -238,6 +315,10 @@ struct span chat_page_answer(const struct c2s_config *config,
         http_msg_end(x, NULL, 0);
     } else if (span_is(m->path, CHAT_PAGE_PATH "site.json")) {
         chat_answer_site(config, &site, &settings, x);
+    } else if (span_is(m->path, CHAT_PAGE_PATH "logo")) {
+        chat_answer_logo(chat_branding(config, &m->arena)->logo, x);
+    } else if (file && span_is(m->path, CHAT_PAGE_PATH "manifest.json")) {
+        chat_answer_manifest(chat_branding(config, &m->arena)->company, file->body, x);
     } else if (!file) {
         http_msg_answer(x, 404, "text/plain", SPAN("Not found.\n"));
     } else {

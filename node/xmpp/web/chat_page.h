@@ -16,6 +16,8 @@ struct c2s_config;
 
 /* Generated. Ends with a NULL path; empty in a build without the web client. */
 extern const struct static_file chat_page_files[];
+/* Generated: a hash of their sources. A page with another one reloads itself. */
+extern const char chat_page_build[];
 
 /* Whether the path is CHAT_PAGE_PATH, is below it or redirects to it. */
 bool chat_page_has(struct span path);

@@ -165,3 +165,17 @@ enum message_class_kind message_class_stored(const struct message_class *c, bool
     const bool is_left_out = c->kind == MESSAGE_CLASS_KEEP && c->is_receipt && !keeps_receipts;
     return is_left_out ? MESSAGE_CLASS_QUEUE : c->kind;
 }
+
+bool message_class_starts_call(const struct xml_node *stanza)
+{
+    static const char rtp[] = "urn:xmpp:jingle:apps:rtp:1";
+    const struct xml_node *propose = xml_node_child(stanza, "propose", NULL);
+    const struct xml_node *jingle = xml_node_child(stanza, "jingle", "urn:xmpp:jingle:1");
+    const struct xml_node *n = jingle ? xml_node_child(jingle, "content", NULL) : NULL;
+
+    for (; n; n = xml_node_next(n, "content", NULL))
+        if (xml_node_child(n, "description", rtp))
+            return true;
+    return (propose && xml_node_child(propose, "description", rtp)) ||
+           xml_node_child(stanza, "invite", "urn:xmpp:call-invites:0");
+}

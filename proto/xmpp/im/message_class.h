@@ -37,3 +37,7 @@ bool message_class_has_content(const struct xml_node *message);
  * the setting overrides the hint. */
 enum message_class_kind message_class_stored(const struct message_class *c,
                                              bool keeps_receipts);
+
+/* Whether a message or an IQ proposes, offers or accepts audio or video (XEP-0167, XEP-0353,
+ * XEP-0482). A Jingle file transfer does not. */
+bool message_class_starts_call(const struct xml_node *stanza);

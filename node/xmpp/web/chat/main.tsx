@@ -3,20 +3,31 @@
 import { render } from "preact";
 import { deleteOldDatabases } from "./connection/account";
 import { t } from "./i18n";
+import { preloadScript } from "./state/call_media";
+import { startPush } from "./state/push";
 import { startSession } from "./state/session";
 import { onChange } from "./state/store";
+import { watchUpgrades } from "./state/upgrade";
 import { App } from "./ui/app";
+import { updateBadge } from "./ui/installed";
+import { watchLinks } from "./ui/links";
 import { logIn } from "./ui/login";
 import "./style/base.css";
 import "./style/sidebar.css";
 import "./style/conversation.css";
 import "./style/dialogs.css";
+import "./style/call.css";
 
 document.title = t("Chat");
 deleteOldDatabases().catch(() => {});
 const page = document.body.appendChild(
   Object.assign(document.createElement("div"), { id: "page" }),
 );
+watchLinks();
 startSession(await logIn(page));
+startPush();
+watchUpgrades();
+preloadScript();
+onChange(updateBadge);
 onChange(() => render(<App />, page));
 render(<App />, page);

@@ -27,6 +27,16 @@ interface Site {
   nodeWebPort: number;
   /** The base URL of this cluster's files. */
   upload: string;
+  /** Differs from the page's own after an upgrade. */
+  build: string;
+  hasCalls: boolean;
+  isRelayOnly: boolean;
+  /** The Web Push app, and its public key. */
+  push?: { app: string; key: string };
+  company: string;
+  /** A URL. */
+  logo?: string;
+  loginNotice: string;
 }
 
 const NEXT_SERVER_MS = 700;

@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 // Applies corrections (XEP-0308), retractions (XEP-0424, XEP-0425) and reactions (XEP-0444) to the
 // messages that they name.
-import type { Item } from "./item";
+import { advance, type CallRecord } from "./call";
+import { type Item, ME } from "./item";
 
 export interface Message extends Item {
   /** The item that began it. */
   original: Item;
   isEdited?: boolean;
+  callRecord?: CallRecord;
   /** Each author's latest reactions. */
   reactions?: Map<string, Item>;
   /** The message that it replies to, if that is among the items. */
@@ -96,6 +98,23 @@ class Folder {
     });
   }
 
+  /** A caller without XEP-0353 sends no proposal, so the user's reply may begin the line. */
+  signal(item: Item): void {
+    const [call, isOwn] = [item.call!, item.author === ME];
+    let message = this.messages.findLast((one) => one.call?.id === call.id);
+    const isDirect = isOwn && ["proceed", "reject"].includes(call.action);
+    if (!message && (isDirect || call.action === "propose")) {
+      message = {
+        ...item,
+        kind: "call",
+        original: item,
+        callRecord: { isOutgoing: isOwn !== isDirect },
+      };
+      this.messages.push(message);
+    }
+    if (message) message.callRecord = advance(message.callRecord!, call, isOwn, item.time);
+  }
+
   react(item: Item): void {
     const message = this.byReference.get(item.target ?? "");
     if (!message || message.kind === "tombstone") return;
@@ -109,6 +128,7 @@ export function fold(items: Item[], isRoom: boolean, isWhole: boolean): Message[
   const folder = new Folder(isRoom);
   for (const item of items) {
     if (item.kind === "retraction") folder.retract(item);
+    else if (item.call) folder.signal(item);
     else if (item.kind === "reactions") folder.react(item);
     else if (item.kind === "correction") {
       if (!folder.correct(item) && isWhole)
@@ -117,7 +137,8 @@ export function fold(items: Item[], isRoom: boolean, isWhole: boolean): Message[
   }
   // The archive also has a tombstone for each correction of a retracted message.
   const retractions = isWhole ? new Set<string>() : folder.unmatched;
-  return folder.messages.filter(({ kind, author, target }) => {
+  return folder.messages.filter(({ kind, author, target, callRecord }) => {
+    if (callRecord?.outcome === "crossed") return false;
     if (kind !== "tombstone" || !target) return true;
     const key = `${author} ${target}`;
     return !retractions.has(key) && retractions.add(key);

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // What a message stanza says, apart from its XML.
+import type { CallSignal } from "./call";
 
 export interface SharedFile {
   url: string;
@@ -29,6 +30,7 @@ export interface Item {
     | "correction"
     | "retraction"
     | "reactions"
+    | "callEvent" // changes the call with the same ID
     | "other";
   /** The archive's ID (XEP-0359). A message that is not archived has none, and neither has an own chat message until it is read back. */
   stanzaId?: string;
@@ -50,6 +52,7 @@ export interface Item {
   emojis?: string[];
   reply?: { id: string; quote: string };
   file?: SharedFile;
+  call?: CallSignal;
   /** The sender asks that the body is not styled (XEP-0393, 7). */
   isUnstyled?: boolean;
   mentions?: Mention[];

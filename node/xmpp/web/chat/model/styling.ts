@@ -11,7 +11,7 @@ export type Span =
 export type Block = { kind: "lines" | "quote"; spans: Span[] } | { kind: "pre"; text: string };
 
 const STYLES = { "*": "bold", _: "italic", "~": "strike" } as const;
-const LINK = String.raw`https?://[^\s<>"]+`;
+const LINK = String.raw`(?:https?://|xmpp:(?=[^\s@]{1,256}@))[^\s<>"]+`;
 // A span opens at the start, after white space, or after another opening directive (XEP-0393, 6.2).
 // The bound keeps a line of opening directives from taking quadratic time.
 const STYLED = String.raw`(?<!\S)(?<mark>[*_~\x60])(?!\s|\k<mark>)(?<inner>[^\n]{0,500}?\S)\k<mark>(?![a-zA-Z0-9])`;

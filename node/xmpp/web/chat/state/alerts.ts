@@ -4,6 +4,7 @@ import { t } from "../i18n";
 import type { Item } from "../model/item";
 import { findKeywords } from "../model/mentions";
 import { plain } from "../model/styling";
+import { describeCall } from "./call_text";
 import { authorName, type Conversation, conversations } from "./conversation";
 import { refresh, unreadTotal } from "./inbox";
 import type { Address } from "./parse";
@@ -12,12 +13,12 @@ import { type Invitation, preferences, setPreferences } from "./preferences";
 import { stateOf } from "./presence";
 import { isSilenced } from "./status";
 import { toast } from "./store";
-import { isAttentive, isReading, openConversation } from "./view";
+import { isAttentive, isReading } from "./view";
+import { closeNotifications, notify } from "./worker";
 
 const QUIET_MS = 2000; // between two sounds, in all tabs together
 const NAME_MS = 300; // for the sender's name to arrive, and for another tab to mark the message as read
 
-const shown = new Map<string, Notification>();
 /** The conversations with a notification about unread messages. */
 const notified = new Set<string>();
 let audio: AudioContext | undefined;
@@ -25,13 +26,14 @@ let audio: AudioContext | undefined;
 export let spoken = "";
 
 /** One line that stands for a message. */
-export function summarize({ kind, subject, body, file, isModerated }: Item): string {
+export function summarize(item: Item): string {
+  const { kind, subject, body, file, isModerated } = item;
   if (kind === "tombstone")
     return isModerated
       ? t("A moderator removed this message.")
       : t("This message was deleted.");
   if (kind === "encrypted") return t("This message is encrypted, and cannot be shown here.");
-  if (kind === "call") return t("A call, which the web chat cannot answer.");
+  if (kind === "call") return describeCall(item);
   if (kind === "invitation") return t("An invitation to a room");
   return (
     plain([subject, body.replace(/^\/me /, "")].filter(Boolean).join(": ")) ||
@@ -72,25 +74,6 @@ function alert(address: Address, title: string, body: string, id = ""): void {
   if (preferences.hasSound && navigator.userActivation.hasBeenActive) once("sound", playSound);
   if (window.Notification?.permission === "granted" && !isAttentive())
     once(`alert ${address.jid} ${id}`, () => notify(address, title, body));
-}
-
-function notify(address: Address, title: string, body: string): void {
-  try {
-    const notification = new Notification(title, {
-      body,
-      tag: address.jid,
-      icon: "icon.svg",
-      silent: true,
-    });
-    shown.set(address.jid, notification);
-    notification.onclick = () => {
-      focus();
-      openConversation(address);
-      notification.close();
-    };
-  } catch {
-    // Chrome on Android allows them only from a service worker.
-  }
 }
 
 /** Which messages notify, unless it is muted. */
@@ -149,8 +132,4 @@ export function updateAlerts(): void {
   }
   if (arrived.length > 0)
     setPreferences({ awaited: preferences.awaited.filter((jid) => !arrived.includes(jid)) });
-}
-
-export function closeNotifications(jid?: string): void {
-  for (const [tag, notification] of shown) if (tag === (jid ?? tag)) notification.close();
 }

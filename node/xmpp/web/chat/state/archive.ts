@@ -12,7 +12,7 @@ import {
 } from "../connection/xml";
 import type { Item } from "../model/item";
 import type { Page } from "../model/timeline";
-import { insist, iq, me } from "./client";
+import { hasCondition, insist, iq, me } from "./client";
 import { type Address, parseResult } from "./parse";
 import { rooms } from "./room";
 
@@ -51,6 +51,19 @@ export async function query(
     first: textOf(child(fin, "set"), "first"),
     reached: Date.parse(attribute(child(fin, "scan"), "reached")),
   };
+}
+
+/** Undefined if the conversation has no message with that stanza ID. */
+export async function readItem(address: Address, ids: string): Promise<Item | undefined> {
+  const isRoom = address.kind === "room";
+  try {
+    const fields = { ids, with: isRoom ? "" : address.jid };
+    const [result] = (await query(isRoom ? address.jid : me, fields, { before: "" }, 1))
+      .results;
+    return result && parseResult(result, address);
+  } catch (error) {
+    if (!hasCondition(error, "item-not-found")) throw error;
+  }
 }
 
 /** An empty `before` gives the last page, and an empty `after` the first. */

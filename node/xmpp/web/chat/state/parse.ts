@@ -4,6 +4,7 @@ import { attribute, child, children, NS, textOf } from "../connection/xml";
 import { fileNameOf } from "../model/format";
 import { type Item, ME, type Mention, type SharedFile } from "../model/item";
 import { bare, domainOf, resourceOf } from "../model/jid";
+import { readCallSignal } from "./call_text";
 import { me } from "./client";
 import { occupantIdOf, roomOf, rooms, SERVICE } from "./room";
 
@@ -148,6 +149,8 @@ function readContent(message: Element, isRoom: boolean): Partial<Item> {
       target: bare(attribute(invitation, "jid")),
       body: attribute(invitation, "reason"),
     };
+  const call = isRoom ? undefined : readCallSignal(message);
+  if (call) return { kind: call.action === "propose" ? "call" : "callEvent", call };
   if (child(message, "propose") ?? child(message, "invite", "urn:xmpp:call-invites:0"))
     return { kind: "call" };
   const text = {

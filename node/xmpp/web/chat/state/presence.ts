@@ -5,6 +5,7 @@ import { base64 } from "../connection/account";
 import { attribute, child, children, NS, type Stanza, stx, textOf } from "../connection/xml";
 import { t } from "../i18n";
 import { bare } from "../model/jid";
+import { CALL_FEATURES } from "./call_text";
 import { domain, iq, me, send, stream } from "./client";
 import { isColleague, setPhotoHash } from "./people";
 import { preferences } from "./preferences";
@@ -24,6 +25,7 @@ const ACTIVITIES = {
 export const INBOX = "urn:presenced:inbox:0";
 export const INBOX_ROOMS = "urn:presenced:inbox:rooms";
 export const FEATURES = [
+  ...CALL_FEATURES,
   NS.caps,
   NS.chatStates,
   NS.conference,

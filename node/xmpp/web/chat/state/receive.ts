@@ -8,6 +8,7 @@ import { findKeywords } from "../model/mentions";
 import { alertMessage } from "./alerts";
 import { loadAnnouncements } from "./announcements";
 import { readIsMention } from "./archive";
+import { receiveCallError, receiveCallMessage, receiveJingle } from "./call_receive";
 import {
   explain,
   me,
@@ -149,6 +150,7 @@ function record(conversation: Conversation, item: Item): boolean {
 }
 
 function receiveContent(message: Element, isCarbon: boolean): void {
+  receiveCallMessage(message);
   const address = addressOf(message);
   if (address.kind === "room" && rooms.get(address.jid)?.phase !== "in") return;
   const item = parseLive(message, address);
@@ -168,7 +170,7 @@ function receiveContent(message: Element, isCarbon: boolean): void {
   if (isServer(address.jid) && !item.stanzaId && !item.id)
     return void receiveAnnouncement(conversation, item);
   const decided = findMention(conversation, item);
-  if (!record(conversation, item) || item.author === ME) return;
+  if (!record(conversation, item) || item.author === ME || item.call) return;
   if (!isCarbon && child(message, "request", NS.receipts)) sendReceipt(conversation, item);
   if (!child(message, "delay") || address.kind === "announcement")
     void decided.then(() => alertMessage(conversation, item));
@@ -189,6 +191,7 @@ function receiveLateBounce(message: Element, problem: string): Conversation | un
 }
 
 function receiveError(message: Element): void {
+  if (receiveCallError(message)) return;
   const error = new StanzaError(message);
   if (
     /^(invite|subject)-/.test(attribute(message, "id")) &&
@@ -263,6 +266,7 @@ function receiveRequest(request: Element): void {
   const [from, id] = [attribute(request, "from") || me, attribute(request, "id")];
   const payload = child(request);
   const namespace = payload?.namespaceURI;
+  if (namespace === NS.jingle) return receiveJingle(from, id, payload!);
   const isPush =
     from === me &&
     attribute(request, "type") === "set" &&

@@ -9,8 +9,9 @@ import { NS, stx } from "../connection/xml";
 import { t } from "../i18n";
 import { ME } from "../model/item";
 import { bare } from "../model/jid";
-import { closeNotifications, updateAlerts } from "./alerts";
+import { updateAlerts } from "./alerts";
 import { countAnnouncements, loadAnnouncements } from "./announcements";
+import { leaveCall } from "./call";
 import { beginSession, iq, me, quietly, sessionNumber, stream } from "./client";
 import { conversationOf, conversations } from "./conversation";
 import { uploads } from "./files";
@@ -23,12 +24,14 @@ import { refreshPeople } from "./people";
 import { flushPositions, publishEarlyPositions } from "./positions";
 import { loadPreferences, onPreferences } from "./preferences";
 import { broadcast, forgetPresence, startSubscriptions, updateSubscriptions } from "./presence";
+import { endPush } from "./push";
 import { receive } from "./receive";
 import { forgetOccupancy } from "./room";
 import { loadBlocked, loadRoster, requests } from "./roster";
 import { announce, forgetAnnounced, isAnnounced } from "./status";
 import { batched, changed, onChange } from "./store";
 import { closeConversation, loadOpen, readIfSeen, view } from "./view";
+import { closeNotifications } from "./worker";
 
 const RETRY_MS = 10_000;
 const QUORUM_MS = 3000; // between two requests that ask whether it is back
@@ -44,6 +47,8 @@ export let farewell: { notice: string; proceed: () => void } | undefined;
 async function leave(notice: string): Promise<void> {
   if (isLeaving && notice) return;
   isLeaving = true;
+  leaveCall();
+  if (stream.account.isKept) await endPush(!notice && stream.isConnected);
   closeNotifications();
   await Promise.race([
     Promise.allSettled([stream.end(), revoke(stream.account)]),
@@ -145,7 +150,7 @@ async function begin(): Promise<void> {
   await startSubscriptions();
 }
 
-function hasUnsaved(): boolean {
+export function hasUnsaved(): boolean {
   return (
     unsent().length > 0 ||
     uploads.size > 0 ||

@@ -13,8 +13,10 @@ import { farewell } from "../state/session";
 import { toasts } from "../state/store";
 import { openConversation, view } from "../state/view";
 import { Banner } from "./banner";
+import { CallView } from "./call";
 import { ConversationView } from "./conversation";
 import { focusFinder } from "./finder";
+import { Brand, UpdateNotice } from "./installed";
 import { Layers } from "./layers";
 import { showBrowseRooms, showNewRoom } from "./room_dialogs";
 import { Sidebar } from "./sidebar";
@@ -53,7 +55,7 @@ function Welcome() {
   ] as const;
   return (
     <main class="welcome">
-      <img src="icon.svg" alt="" width="64" height="64" />
+      <Brand />
       <h1>{name ? t("Welcome, {0}", name) : t("Welcome")}</h1>
       <p>{t("Choose a conversation, or start a new one.")}</p>
       <div class="starts">
@@ -106,6 +108,8 @@ export function App() {
   return (
     <>
       <Banner />
+      <UpdateNotice />
+      <CallView />
       <div
         id="app"
         class={open ? "has-open" : ""}

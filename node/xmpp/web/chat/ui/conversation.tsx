@@ -38,9 +38,11 @@ import { blocked, setBlocked } from "../state/roster";
 import { toast } from "../state/store";
 import { clearMark, closeConversation, showPanel, view } from "../state/view";
 import { ConversationAvatar, StateText, useWatchedState } from "./avatar";
+import { CallButtons, callMenu } from "./call";
 import { Card, personMenu } from "./card";
 import { addFiles, Composer, type Context } from "./composer";
 import { Field, FormDialog, type MenuItems, show, showMenu } from "./layers";
+import { copyLinkItem } from "./links";
 import { Messages } from "./messages";
 import { mayInvite, roomMenu, showAddPeople, showNewRoom } from "./room_dialogs";
 import { RoomPanel } from "./room_panel";
@@ -149,7 +151,9 @@ export function conversationMenu(conversation: Conversation): MenuItems {
         icon: EyeOff,
         action: hide,
       },
+    copyLinkItem(conversation),
     "-",
+    ...callMenu(conversation),
     kind === "chat" &&
       jid !== me && {
         label: t("Start a group chat"),
@@ -201,6 +205,7 @@ function Heading({ conversation }: { conversation: Conversation }) {
           )}
         </small>
       </div>
+      <CallButtons address={conversation} />
       {work && jid !== me && (
         <a
           class="icon-button only-wide"

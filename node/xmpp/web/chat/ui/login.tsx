@@ -9,15 +9,19 @@ import {
   logouts,
   Refused,
   returnToLogin,
+  save,
   saveAccount,
   take,
 } from "../connection/account";
 import * as oauth from "../connection/oauth";
+import { site } from "../connection/site";
 import { Stream } from "../connection/stream";
 import { basic, discover, type Discovery, readUser } from "../connection/uds";
 import { language, setLanguage, t } from "../i18n";
 import { explain } from "../state/client";
+import { endPush } from "../state/push";
 import { Unreachable } from "./banner";
+import { Brand, updateBadge } from "./installed";
 import { Problem, Spinner } from "./widgets";
 
 const RETRY_MS = 2000;
@@ -64,8 +68,12 @@ async function route(
   address: string,
   isKept: boolean,
 ): Promise<Discovery | undefined> {
-  if (found.peerUrl)
-    return void location.assign(`${found.peerUrl}?${new URLSearchParams({ address })}`);
+  if (found.peerUrl) {
+    const link = take<string>("link");
+    return void location.assign(
+      `${found.peerUrl}?${new URLSearchParams({ address })}${link ? `#${link}` : ""}`,
+    );
+  }
   if (found.issuer) return void (await oauth.begin(found.jid, found.issuer, address, isKept));
   return found;
 }
@@ -115,7 +123,7 @@ function LoginForm({ notice, done }: { notice: string; done: (stream: Stream) =>
   return (
     <main id="login">
       <form ref={form} onSubmit={submit}>
-        <img src="icon.svg" alt="" width="52" height="52" />
+        <Brand />
         <h1>{t("Sign in to chat")}</h1>
         <Problem text={problem} />
         <label class="field">
@@ -169,6 +177,7 @@ function LoginForm({ notice, done }: { notice: string; done: (stream: Stream) =>
             {t("Sign in without it")}
           </button>
         )}
+        {site.loginNotice && <small id="login-notice">{site.loginNotice}</small>}
       </form>
       <p>
         <button type="button" class="link" lang={other} onClick={switchLanguage}>
@@ -232,8 +241,14 @@ export async function logIn(page: HTMLElement): Promise<Stream> {
     const granted = await oauth.finish();
     stream = await (granted ? connect(granted) : saved && restore(page, saved));
   } catch (error) {
+    const link = take<string>("link");
     forgetAccount(saved);
+    if (link) save("link", link);
     notice = explain(error);
+  }
+  if (!stream && !loadAccount()) {
+    void endPush(false);
+    updateBadge(0);
   }
   return (
     stream ??

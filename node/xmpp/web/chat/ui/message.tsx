@@ -33,12 +33,14 @@ import { moderate } from "../state/room_admin";
 import { changedNow } from "../state/store";
 import { Avatar, RoomAvatar } from "./avatar";
 import { Body } from "./body";
+import { CallLine } from "./call";
 import { showCard } from "./card";
 import { markUnread } from "./conversation";
 import { QUICK_EMOJIS, showEmojis } from "./emoji";
 import { FileCard } from "./file";
 import { showForward } from "./forward";
 import { confirm, showMenu } from "./layers";
+import { copyLinkItem } from "./links";
 import { IconButton } from "./widgets";
 
 /** Starts a reply or an edit in the message field. */
@@ -102,6 +104,7 @@ function Actions({ conversation, message, begin }: Props) {
           icon: Contact,
           action: () => showCard(jid),
         },
+      stanzaId !== undefined && copyLinkItem(conversation, stanzaId),
       "-",
       remove && { label: t("Delete"), icon: Trash2, isDanger: true, action: remove },
     ]);
@@ -211,6 +214,7 @@ function Content({ message, keywords }: { message: Message; keywords: string[] }
       </div>
     );
   }
+  if (kind === "call") return <CallLine message={message} />;
   if (kind !== "text") return <p class="notice">{summarize(message)}</p>;
   return (
     <>

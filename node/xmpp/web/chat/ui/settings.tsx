@@ -12,6 +12,7 @@ import { blocked, setBlocked } from "../state/roster";
 import { changeOwnPassword } from "../state/session";
 import { changedNow } from "../state/store";
 import { Avatar } from "./avatar";
+import { BrowserSettings } from "./installed";
 import { Dialog, Field, FormDialog, show } from "./layers";
 
 const KEYWORDS_MAX = 50;
@@ -233,6 +234,7 @@ function Settings() {
         <Account />
         <Notifications />
         <AutomaticAway />
+        <BrowserSettings />
         <section>
           <h3 class="caption">{t("Appearance")}</h3>
           <Choice<Preferences["theme"]>

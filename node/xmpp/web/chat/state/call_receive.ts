@@ -1,0 +1,171 @@
+// SPDX-License-Identifier: Apache-2.0
+// The stanzas of calls: signalling messages with their carbons (XEP-0353), and Jingle requests (XEP-0166).
+import { site } from "../connection/site";
+import { attribute, child, children, NS, stx } from "../connection/xml";
+import { t } from "../i18n";
+import type { CallSignal } from "../model/call";
+import { bare } from "../model/jid";
+import { Call, calls, RING_MS, sendSignal } from "./call";
+import { readCallSignal, readReason } from "./call_text";
+import { explain, iq, me, send, StanzaError, stream } from "./client";
+import { addressOf, archivedMessage } from "./parse";
+import { isColleague, nameOf } from "./people";
+import { showsPresenceTo } from "./roster";
+import { changed, toast } from "./store";
+
+const STORED_MS = 700; // for the stored signals that follow a stored proposal
+const REMEMBERED_MAX = 200;
+const WAITING_MAX = 100;
+const RECENT_MAX = 50; // archived messages, among which a ringing call is sought
+const CONDITIONS = {
+  "unknown-session": "item-not-found",
+  "tie-break": "conflict",
+  "out-of-order": "unexpected-request",
+  "unsupported-info": "feature-not-implemented",
+};
+
+/** The calls that have rung here or are decided. They never ring again. */
+let settled: string[] = [];
+
+function settle(id: string): void {
+  settled = [id, ...settled.slice(0, REMEMBERED_MAX)];
+}
+
+function receiveProposal(
+  from: string,
+  { id, hasVideo = false }: CallSignal,
+  ageMs: number,
+): void {
+  if (!site.hasCalls || ageMs >= RING_MS || settled.includes(id)) return;
+  settle(id);
+  const own = calls.current;
+  const isCrossing = own?.isOutgoing && own.peer === bare(from);
+  // Of two calls that cross, the one with the lower ID counts.
+  if (isCrossing && own.phase !== "preparing" && own.id < id)
+    return sendSignal(from, { id, action: "reject", reason: "tie-break" });
+  if (isCrossing) own.hangUp("tie-break");
+  else if (own) return toast(t("{0} is calling too.", nameOf(bare(from))));
+  const call = new Call(id, from, false, hasVideo);
+  call.alert(RING_MS - ageMs);
+  if (isCrossing) void call.answer(own.hasVideo);
+  // It would tell a stranger that the user is online.
+  else if (isColleague(bare(from)) || showsPresenceTo(bare(from))) call.signal("ringing");
+}
+
+function receiveFromPeer(call: Call, from: string, { action, reason }: CallSignal): void {
+  if (!call.isOutgoing || call.phase === "answered") {
+    if (from === call.peer && (action === "finish" || action === "retract"))
+      call.close(call.explainEnd(reason));
+  } else if (action === "ringing") {
+    call.phase = "ringing";
+    changed();
+  } else if (action === "proceed") {
+    call.peer = from;
+    call.begin();
+  } else if (action === "reject") {
+    call.close();
+    if (reason !== "tie-break") toast(t("{0} declined the call.", call.name));
+  }
+}
+
+/** delayed: the element that may have the message's <delay/>. */
+export function receiveCallMessage(message: Element, delayed = message): void {
+  const signal = readCallSignal(message);
+  if (!signal || addressOf(message).kind !== "chat") return;
+  const from = attribute(message, "from");
+  const isOwn = bare(from) === me;
+  if (signal.action === "propose") {
+    const sentAt = Date.parse(attribute(child(delayed, "delay"), "stamp"));
+    if (isOwn) return;
+    if (sentAt)
+      setTimeout(
+        () => receiveProposal(from, signal, Math.max(0, Date.now() - sentAt)),
+        STORED_MS,
+      );
+    else receiveProposal(from, signal, 0);
+    return;
+  }
+  if (signal.action !== "ringing") settle(signal.id);
+  const call = calls.current;
+  if (call?.id !== signal.id) return;
+  if (bare(from) === bare(call.peer)) receiveFromPeer(call, from, signal);
+  else if (
+    isOwn &&
+    from !== stream.jid &&
+    signal.action !== "ringing" &&
+    call.phase !== "answered"
+  )
+    call.close();
+}
+
+/** Returns whether the error is that of a call's message. */
+export function receiveCallError(message: Element): boolean {
+  const [id, call, error] = [attribute(message, "id"), calls.current, new StanzaError(message)];
+  if (call && id === `call-propose-${call.id}`)
+    call.close(
+      error.condition === "policy-violation"
+        ? t("An administrator has turned calls off.")
+        : explain(error),
+    );
+  return id.startsWith("call-");
+}
+
+/** After a push notification: another device may have taken the proposal from the offline store. */
+export async function findRingingCall(): Promise<void> {
+  await iq(
+    "set",
+    me,
+    (id) =>
+      stx`<query xmlns="${NS.mam}" queryid="${id}"><set xmlns="${NS.rsm}"><max>${String(RECENT_MAX)}</max><before/></set></query>`,
+    (message) => {
+      const archived = archivedMessage(child(message, "result")!);
+      if (archived) receiveCallMessage(archived, archived.parentElement!);
+    },
+  );
+}
+
+/** A client without XEP-0353 calls one device directly. Returns the reason for refusing it. */
+function receiveDirectCall(from: string, jingle: Element): string | undefined {
+  const media = children(jingle, "content").map((content) =>
+    attribute(child(content, "description", NS.rtp), "media"),
+  );
+  if (!site.hasCalls || !media.includes("audio") || media.includes(""))
+    return "unsupported-applications";
+  if (calls.current || settled.includes(attribute(jingle, "sid"))) return "busy";
+  const call = new Call(attribute(jingle, "sid"), from, false, media.includes("video"));
+  call.waiting = [jingle];
+  call.alert(RING_MS);
+  return undefined;
+}
+
+function receiveInCall(call: Call, jingle: Element): keyof typeof CONDITIONS | undefined {
+  if (attribute(jingle, "action") === "session-terminate") {
+    const problem = call.explainEnd(readReason(jingle));
+    if (call.phase === "answered") call.finish(problem ? "connectivity-error" : "success");
+    else if (call.waiting) call.signal("reject", "timeout");
+    return void call.close(problem);
+  }
+  if (call.phase === "answered") return call.session!.receive(jingle);
+  if (!call.waiting || call.waiting.length >= WAITING_MAX) return "out-of-order";
+  return void call.waiting.push(jingle);
+}
+
+export function receiveJingle(from: string, id: string, jingle: Element): void {
+  const [sid, call] = [attribute(jingle, "sid"), calls.current];
+  const isKnown = call?.id === sid && call.peer === from;
+  const isNew = !isKnown && attribute(jingle, "action") === "session-initiate";
+  const error = isKnown ? receiveInCall(call, jingle) : isNew ? undefined : "unknown-session";
+  const content = error
+    ? stx`<error type="cancel"><${CONDITIONS[error]} xmlns="${NS.stanzas}"/><${error} xmlns="urn:xmpp:jingle:errors:1"/></error>`
+    : "";
+  send(
+    stx`<iq xmlns="jabber:client" type="${error ? "error" : "result"}" to="${from}" id="${id}">${content}</iq>`,
+  );
+  const refusal = isNew && receiveDirectCall(from, jingle);
+  if (refusal)
+    iq(
+      "set",
+      from,
+      stx`<jingle xmlns="${NS.jingle}" action="session-terminate" sid="${sid}"><reason><${refusal}/></reason></jingle>`,
+    ).catch(() => {});
+}

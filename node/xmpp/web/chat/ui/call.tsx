@@ -1,0 +1,275 @@
+// SPDX-License-Identifier: Apache-2.0
+// The call's bar and pictures above the page, its buttons in a chat's heading, and its line in the history.
+import {
+  Headset,
+  Maximize,
+  Mic,
+  MicOff,
+  MonitorUp,
+  Phone,
+  PhoneMissed,
+  PhoneOff,
+  Settings2,
+  Video,
+  VideoOff,
+} from "lucide-preact";
+import { useEffect, useRef, useState } from "preact/hooks";
+import { site } from "../connection/site";
+import { t } from "../i18n";
+import { duration } from "../model/call";
+import type { Message } from "../model/fold";
+import { bare } from "../model/jid";
+import { type Call, calls, placeCall } from "../state/call";
+import { chosenDevice } from "../state/call_media";
+import { describeCall } from "../state/call_text";
+import { me, report } from "../state/client";
+import type { Address } from "../state/parse";
+import { blocked } from "../state/roster";
+import { changedNow } from "../state/store";
+import { Avatar } from "./avatar";
+import { Dialog, type MenuItems, show } from "./layers";
+import { IconButton, Problem, useRequest } from "./widgets";
+
+function canCall({ jid, kind }: Address): boolean {
+  return site.hasCalls && kind === "chat" && jid !== me && !blocked.has(jid);
+}
+
+/** A narrow heading has no room for the buttons. */
+export function callMenu(address: Address): MenuItems {
+  return canCall(address)
+    ? [
+        { label: t("Voice call"), icon: Headset, action: () => placeCall(address.jid, false) },
+        { label: t("Video call"), icon: Video, action: () => placeCall(address.jid, true) },
+      ]
+    : [];
+}
+
+export function CallButtons({ address }: { address: Address }) {
+  return canCall(address) ? (
+    <>
+      <IconButton
+        icon={Headset}
+        label={t("Voice call")}
+        look="only-wide"
+        onClick={() => placeCall(address.jid, false)}
+      />
+      <IconButton
+        icon={Video}
+        label={t("Video call")}
+        look="only-wide"
+        onClick={() => placeCall(address.jid, true)}
+      />
+    </>
+  ) : null;
+}
+
+export function CallLine({ message }: { message: Message }) {
+  const isMissed = message.callRecord?.outcome === "missed" && !message.callRecord.isOutgoing;
+  const Icon = isMissed ? PhoneMissed : message.call?.hasVideo ? Video : Phone;
+  return (
+    <p class={`notice call-line ${isMissed ? "is-missed" : ""}`}>
+      <Icon />
+      {describeCall(message)}
+    </p>
+  );
+}
+
+function useTrack<T extends HTMLMediaElement>(track: MediaStreamTrack | undefined) {
+  const element = useRef<T>(null);
+  useEffect(
+    () => void (element.current!.srcObject = track ? new MediaStream([track]) : null),
+    [track],
+  );
+  return element;
+}
+
+function Devices({ call }: { call: Call }) {
+  const { data = [] } = useRequest("", () => navigator.mediaDevices.enumerateDevices());
+  const kinds = [
+    ["audioinput", t("Microphone"), "microphone"],
+    ["audiooutput", t("Speaker")],
+    ["videoinput", t("Camera"), "camera"],
+  ] as const;
+  return (
+    <Dialog title={t("Devices")}>
+      <div class="dialog-body devices">
+        {kinds.map(([kind, label, source]) => (
+          <label class="field">
+            {label}
+            <select
+              name={kind}
+              onChange={({ currentTarget }) => {
+                localStorage.setItem(kind, currentTarget.value);
+                if (source && call[source]) report(call.reopen(source));
+                changedNow();
+              }}
+            >
+              <option value="">{t("As the system")}</option>
+              {data
+                .filter((one) => one.kind === kind && one.label && one.deviceId !== "default")
+                .map((one) => (
+                  <option value={one.deviceId} selected={one.deviceId === chosenDevice(kind)}>
+                    {one.label}
+                  </option>
+                ))}
+            </select>
+          </label>
+        ))}
+      </div>
+    </Dialog>
+  );
+}
+
+function Stage({ call: { session, camera, screen, name } }: { call: Call }) {
+  const received = session?.muted.has("video") ? undefined : session?.received.video;
+  const audio = useTrack<HTMLAudioElement>(session?.received.audio);
+  const remote = useTrack<HTMLVideoElement>(received);
+  const own = useTrack<HTMLVideoElement>(screen ?? camera);
+  const speaker = chosenDevice("audiooutput");
+  useEffect(() => void audio.current!.setSinkId?.(speaker).catch(() => {}), [speaker]);
+  useEffect(() => {
+    if (!received && document.fullscreenElement === remote.current)
+      void document.exitFullscreen();
+  }, [received]);
+  return (
+    <div
+      class={`stage ${received ? "has-remote" : ""}`}
+      hidden={!(received ?? screen ?? camera)}
+    >
+      <audio ref={audio} autoplay />
+      <video
+        ref={remote}
+        id="remote-video"
+        aria-label={name}
+        hidden={!received}
+        autoplay
+        playsInline
+        muted
+      />
+      <video
+        ref={own}
+        id="own-video"
+        class={screen ? "" : "is-mirrored"}
+        aria-label={t("Your picture")}
+        hidden={!(screen ?? camera)}
+        autoplay
+        playsInline
+        muted
+      />
+      {received && document.fullscreenEnabled && (
+        <IconButton
+          icon={Maximize}
+          label={t("Full screen")}
+          onClick={() => void remote.current!.requestFullscreen()}
+        />
+      )}
+    </div>
+  );
+}
+
+function Elapsed({ since }: { since: number }) {
+  const [now, setNow] = useState(Date.now());
+  useEffect(() => {
+    const timer = setInterval(() => setNow(Date.now()), 1000);
+    return () => clearInterval(timer);
+  }, []);
+  return <span role="timer">{duration(Math.max(0, now - since))}</span>;
+}
+
+function progress({ phase, isOutgoing, hasVideo, session, connectedAt, screen }: Call): string {
+  if (phase === "ringing" && !isOutgoing)
+    return hasVideo ? t("Incoming video call") : t("Incoming call");
+  if (phase !== "answered")
+    return {
+      preparing: t("Opening the microphone…"),
+      calling: t("Calling…"),
+      ringing: t("Ringing…"),
+    }[phase];
+  if (!session?.isConnected) return connectedAt ? t("Reconnecting…") : t("Connecting…");
+  if (screen) return t("You are sharing your screen");
+  return session.muted.has("audio") ? t("Their microphone is off") : t("Connected");
+}
+
+function Controls({ call }: { call: Call }) {
+  const { phase, microphone, camera, screen } = call;
+  const isOffered = phase === "ringing" && !call.isOutgoing;
+  return (
+    <div class="controls">
+      {isOffered && (
+        <button class="button primary" onClick={() => void call.answer(false)}>
+          <Phone />
+          {t("Answer")}
+        </button>
+      )}
+      {isOffered && call.hasVideo && (
+        <button class="button" onClick={() => void call.answer(true)}>
+          <Video />
+          {t("With video")}
+        </button>
+      )}
+      {phase === "answered" && (
+        <>
+          <IconButton
+            icon={microphone?.enabled ? Mic : MicOff}
+            label={t("Microphone")}
+            isPressed={microphone?.enabled}
+            onClick={() => call.toggleMicrophone()}
+          />
+          <IconButton
+            icon={camera ? Video : VideoOff}
+            label={t("Camera")}
+            isPressed={Boolean(camera)}
+            onClick={() => report(call.toggle("camera"))}
+          />
+          {"getDisplayMedia" in navigator.mediaDevices && (
+            <IconButton
+              icon={MonitorUp}
+              label={t("Share the screen")}
+              isPressed={Boolean(screen)}
+              onClick={() => report(call.toggle("screen"))}
+            />
+          )}
+          <IconButton
+            icon={Settings2}
+            label={t("Devices")}
+            onClick={() => show(() => <Devices call={call} />)}
+          />
+        </>
+      )}
+      <button class="button danger" onClick={() => call.hangUp()}>
+        <PhoneOff />
+        {isOffered ? t("Decline") : t("Hang up")}
+      </button>
+    </div>
+  );
+}
+
+export function CallView() {
+  const { current: call, problem } = calls;
+  const dismiss = () => {
+    calls.problem = "";
+    changedNow();
+  };
+  if (!call && !problem) return null;
+  return (
+    <section id="call" key={call?.id} aria-label={t("Call")}>
+      {call && (
+        <div class="bar">
+          <Avatar jid={bare(call.peer)} />
+          <div class="lines" role="alert">
+            <strong>{call.name}</strong>
+            <small>{progress(call)}</small>
+          </div>
+          {call.connectedAt && <Elapsed since={call.connectedAt} />}
+          <Controls call={call} />
+        </div>
+      )}
+      <Problem text={problem}>
+        <button class="link" onClick={dismiss}>
+          {t("Close")}
+        </button>
+      </Problem>
+      {call && <Stage call={call} />}
+    </section>
+  );
+}
