@@ -277,7 +277,11 @@ def screens_and_failures_in_both_languages() -> None:
 
 @case
 def a_video_call_shares_a_screen_and_outlasts_its_node() -> None:
-    with page_of("ivan", "judy") as ivan, page_of("judy", "ivan") as judy:
+    with (
+        page_of("tara", "judy") as tara,
+        page_of("ivan", "judy") as ivan,
+        page_of("judy", "ivan") as judy,
+    ):
         ivan.press(".heading", "Video call")
         judy.press("#call", "With video")
         for page in (ivan, judy):
@@ -288,6 +292,9 @@ def a_video_call_shares_a_screen_and_outlasts_its_node() -> None:
         shows(judy, SCREEN)
         sessions = json.loads(company()["im1"].ctl("session", "list", "-o", "json").stdout)
         node = next(one["node"] for one in sessions["sessions"] if one["user"] == address("ivan"))
+        fetched = "performance.getEntries().some(({ name }) => name.includes('call.js'))"
+        wait_for("the preload", lambda: tara.evaluate(fetched), 60)
+        expect(node == "im1", "the pages came from another node than", node)
         company()[node].kill()
         ivan.press("#call", "Microphone")
         for page in (ivan, judy):
@@ -302,6 +309,10 @@ def a_video_call_shares_a_screen_and_outlasts_its_node() -> None:
         for page in (ivan, judy):
             has_ended(page, ":")
         judy.see(".heading", "Available")
+        tara.see(chat.READY, "")
+        tara.press(".heading", "Voice call")  # her first, and the page's node is down
+        judy.press("#call", "Answer")
+        receives(tara, "audio")
 
 
 if __name__ == "__main__":

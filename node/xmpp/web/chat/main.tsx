@@ -27,7 +27,7 @@ watchLinks();
 startSession(await logIn(page));
 startPush();
 watchUpgrades();
-preloadScript();
+onChange(preloadScript);
 onChange(updateBadge);
 onChange(() => render(<App />, page));
 render(<App />, page);

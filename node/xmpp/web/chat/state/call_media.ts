@@ -6,6 +6,7 @@ import { site } from "../connection/site";
 import { attribute, child, children, stx } from "../connection/xml";
 import { t } from "../i18n";
 import { domain, iq } from "./client";
+import { list } from "./inbox";
 
 declare const BUILD: string;
 
@@ -13,6 +14,7 @@ const PRELOAD_MS = 10_000;
 const RING_PERIOD_MS = 3000;
 
 let failedLoads = 0;
+let isPreloaded = false;
 
 /** The browser remembers a failed import, so each new attempt has another URL. */
 export async function loadScript(): Promise<typeof Script> {
@@ -27,11 +29,13 @@ export async function loadScript(): Promise<typeof Script> {
 
 /** Without a load balancer, the node that served the page may be down when a call comes. */
 export function preloadScript(): void {
+  if (isPreloaded || !list.isLoaded || !site.hasCalls || site.isPublic) return;
+  isPreloaded = true;
   const link = Object.assign(document.createElement("link"), {
     rel: "modulepreload",
     href: "call.js?0",
   });
-  if (site.hasCalls && !site.isPublic) setTimeout(() => document.head.append(link), PRELOAD_MS);
+  setTimeout(() => document.head.append(link), PRELOAD_MS);
 }
 
 /** XEP-0215 */
