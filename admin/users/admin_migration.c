@@ -94,8 +94,8 @@ static void migration_forget(struct wheel_timer *timer, void *arg)
 
 static void migration_continue(struct migration_call *m);
 
-/* What a commit takes beyond the shortest one was spent in queues. A user's message passes
- * those twice, with its send mark. */
+/* What a commit takes beyond the shortest one was spent in queues. It counts four times: a
+ * migration lasts for hours, so it may cause less delay than a burst. */
 static void migration_adapt_window(struct migration_module *module, uint64_t sent_us)
 {
     if (sent_us < module->probed_us)
@@ -104,7 +104,7 @@ static void migration_adapt_window(struct migration_module *module, uint64_t sen
     const uint64_t took_us = module->probed_us - sent_us;
     module->fastest_us =
         module->fastest_us ? MIN(module->fastest_us + took_us / 1000, took_us) : took_us;
-    work_window_probed(&module->window, 0, 2 * (took_us - module->fastest_us));
+    work_window_probed(&module->window, 0, 4 * (took_us - module->fastest_us));
 }
 
 static void migration_applied(int rc, const Store__Result *result, void *arg)

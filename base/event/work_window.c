@@ -44,10 +44,10 @@ void work_window_committed(struct work_window *w, uint64_t cost)
 
 void work_window_probed(struct work_window *w, uint64_t cost, uint64_t took_us)
 {
-    w->begun -= MIN(w->begun, MIN(cost, w->size));
+    w->begun -= MIN(w->begun, cost);
     if (took_us > WORK_WINDOW_DELAY_US + w->round_trip_ms * 1250)
         w->size = MAX(w->size - w->size / 4, window_scaled(w, WORK_WINDOW_MIN));
-    else if (w->now_ms - w->resized_ms >= WORK_WINDOW_DELAY_US / 1000)
+    else if (w->now_ms - w->resized_ms >= WORK_WINDOW_DELAY_US / 2000)
         w->size = MIN(w->size + w->size / 4, window_scaled(w, WORK_WINDOW_MAX));
     else
         return; /* the last increase may not have had its effect yet */

@@ -16,7 +16,7 @@
 #include <stdint.h>
 
 enum {
-    WORK_WINDOW_DELAY_US = 10000, /* beyond the network's round trip */
+    WORK_WINDOW_DELAY_US = 20000, /* beyond the network's round trip */
     WORK_WINDOW_MIN = 1000,
     WORK_WINDOW_INITIAL = 4000,
     WORK_WINDOW_MAX = 50000,       /* all three grow with the round trip */
@@ -43,6 +43,5 @@ bool work_window_is_open(const struct work_window *w, bool needs_log);
 void work_window_hold(struct work_window *w, uint64_t cost);
 void work_window_committed(struct work_window *w, uint64_t cost);
 
-/* A probe has returned. cost: `begun` when it left. It releases one window at most, so work
- * that has exceeded the window needs several probes. */
+/* A probe has returned. cost: `begun` when it left. */
 void work_window_probed(struct work_window *w, uint64_t cost, uint64_t took_us);

@@ -49,7 +49,8 @@ static void probe_post(struct im_worker *w, uint64_t to, Live__LoadProbe *m)
     live_send_note(w, to, SPAN("-"), &note);
 }
 
-static void probe_answered(struct im_worker *w, struct load_probe_node *node, uint64_t ticket)
+static void probe_take_answer(struct im_worker *w, struct load_probe_node *node,
+                              uint64_t ticket)
 {
     struct load_probe *p = &w->probe;
     if (ticket == p->ticket || !probe_is_overdue(w, ticket))
@@ -81,7 +82,7 @@ static void probe_tour_ended(struct message *m, void *owner)
     (void)owner;
     t->probe.is_answer = true;
     if (t->from == w->im->config.node_id)
-        probe_answered(w, &w->probe.own, t->probe.ticket);
+        probe_take_answer(w, &w->probe.own, t->probe.ticket);
     else if (!w->is_closing)
         probe_post(w, t->from, &t->probe);
     free(t);
@@ -200,5 +201,5 @@ void load_probe_receive(struct im_worker *w, uint64_t from, const Live__LoadProb
         probe_tour_begin(w, from, m);
     for (size_t i = 0; m->is_answer && i < w->live_receive.peer_count; i++)
         if (w->live_receive.peers[i].node == from)
-            probe_answered(w, &w->live_receive.peers[i].probe, m->ticket);
+            probe_take_answer(w, &w->live_receive.peers[i].probe, m->ticket);
 }

@@ -67,11 +67,11 @@ bool load_views_note(struct load_views *v, uint32_t client, struct span presence
         c->contacts[sender % o->group] = status;
         return sender / o->group == client / o->group;
     }
-    const uint32_t room = views_number(from), layer = room % LOAD_DAY_ROOMS;
+    const uint32_t number = views_number(from), layer = number % LOAD_DAY_ROOMS;
     if (sender >= v->world->client_count)
         return false;
     c->occupants[layer][v->clients[sender].seats[layer]] = status;
-    return c->rooms[layer] == room && v->clients[sender].rooms[layer] == room;
+    return c->rooms[layer] == number && v->clients[sender].rooms[layer] == number;
 }
 
 uint32_t load_views_wrong(const struct load_views *v, uint32_t client)

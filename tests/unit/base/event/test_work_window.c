@@ -25,10 +25,10 @@ static uint64_t settled_delay_us(uint64_t speed, uint64_t round_trip_ms)
 static void the_delay_does_not_depend_on_the_machine(void **state)
 {
     (void)state;
-    for (uint64_t speed = 30; speed <= 480; speed *= 2)
+    for (uint64_t speed = 15; speed <= 240; speed *= 2)
         assert_in_range(settled_delay_us(speed, 0), WORK_WINDOW_DELAY_US * 7 / 10,
                         WORK_WINDOW_DELAY_US * 13 / 10);
-    assert_in_range(settled_delay_us(100, 80), WORK_WINDOW_DELAY_US, 40000);
+    assert_in_range(settled_delay_us(100, 80), WORK_WINDOW_DELAY_US, 52000);
 }
 
 static void a_probe_releases_begun_work_but_not_held_work(void **state)

@@ -15,7 +15,7 @@ struct job {
     unsigned step_count, steps_max;
 };
 
-static void job_step(struct scheduler_task *task)
+static void costly_step(struct scheduler_task *task)
 {
     struct job *job = CONTAINER_OF(task, struct job, task);
     scheduler_charge(job->worker, STEP_COST);
@@ -26,7 +26,7 @@ static void job_step(struct scheduler_task *task)
 static void job_start(struct test *t, struct job *job, enum scheduler_class class,
                       unsigned steps_max)
 {
-    *job = (struct job){{.run = job_step}, im_worker_at(t->c.nodes[N1].im, 0), 0, steps_max};
+    *job = (struct job){{.run = costly_step}, im_worker_at(t->c.nodes[N1].im, 0), 0, steps_max};
     scheduler_submit(job->worker, &job->task, class);
 }
 

@@ -2,11 +2,13 @@
 /* Removals with a grace period: what returns, who sees what meanwhile, and what is erased. */
 #include "tests/support/unit.h"
 
+#include "replication/apply/peer/apply_component.h"
 #include "replication/apply/removal/apply_removal.h"
 #include "replication/read/read_account.h"
 #include "replication/read/read_archive.h"
 #include "replication/read/read_grace.h"
 #include "replication/read/read_identity.h"
+#include "replication/read/read_peer.h"
 #include "replication/read/read_room.h"
 #include "replication/read/read_team.h"
 #include "tests/support/store.h"
@@ -445,13 +447,26 @@ static void an_empty_room_that_is_made_temporary_can_return(void **state)
     assert_string_equal(describe(), before);
 }
 
+static size_t count_requests_to_gateway(void)
+{
+    CLEANUP(arena_done) struct arena queued = {0};
+    size_t count = 0;
+    READ_EACH (read_peer_outbox, it, store_view(&store),
+               apply_component_queue(SPAN("gw.example")), 0, &queued, NULL)
+        count += it.item->body_case == PEERING__ITEM__BODY_SUBSCRIPTION &&
+                 it.item->subscription->kind == STORE__SUBSCRIBE_KIND__SUBSCRIBE_ASK;
+    return count;
+}
+
 static void a_remote_contact_is_asked_again(void **state)
 {
     (void)state;
     store_component(&store, "gw.example");
     befriend(ALICE, "x@gw.example");
-    restore(remove_named(ALICE));
-    assert_non_null(strstr(store_feed(&store, store.index - 1), "show:x"));
+    const uint64_t id = remove_named(ALICE);
+    const size_t before = count_requests_to_gateway();
+    restore(id);
+    assert_int_equal(count_requests_to_gateway(), before + 1);
     (void)store_subscribe(&store, "x@gw.example", ALICE,
                           STORE__SUBSCRIBE_KIND__SUBSCRIBE_GRANT);
     (void)store_subscribe(&store, "x@gw.example", ALICE, STORE__SUBSCRIBE_KIND__SUBSCRIBE_ASK);
