@@ -288,7 +288,9 @@ static struct pending_op *hold_queue_behind(const struct session *s, uint64_t n)
 void hold_queue_release(struct session *s, uint64_t n)
 {
     for (struct pending_op *op = hold_queue_behind(s, n); op; op = hold_queue_behind(s, n)) {
-        const uint64_t behind = pending_op_barrier(s, op->target, op->n);
+        /* Presence that the server causes has no number. Later messages wait for it, so it must
+         * not wait for them. */
+        const uint64_t behind = pending_op_barrier(s, op->target, op->n ? op->n : n);
         if (behind) {
             op->behind = behind;
             continue;

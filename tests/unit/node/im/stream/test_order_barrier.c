@@ -268,11 +268,27 @@ static void a_worker_stops_during_a_barrier(void **state)
     IMWORLD_UNTIL(w, w->closed_count == IMWORLD_WORKERS);
 }
 
+static void presence_from_the_server_between_two_messages_stalls_neither(void **state)
+{
+    struct test *t = *state;
+    imcluster_sign_in(&t->c, &t->b, N1, "bob", "y");
+    imcluster_sign_in(&t->c, &t->a, N1, "alice", "x");
+    imclient_say(&t->a, BOB, "first");
+    session_show_again(t->a.session, SPAN("on a call"));
+    imclient_say(&t->a, BOB, "second");
+    imclient_await(&t->b, "M " ALICE "/x first");
+    imclient_expect(&t->b, "P " ALICE "/x available 0");
+    imclient_expect(&t->b, "M " ALICE "/x second");
+}
+
 #define CASE(name) cmocka_unit_test_setup_teardown(name, imcluster_setup, imcluster_teardown)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(
+            presence_from_the_server_between_two_messages_stalls_neither, imcluster_setup,
+            imcluster_teardown),
         CASE(a_message_waits_for_an_earlier_transient_stanza),
         CASE(messages_to_others_do_not_wait),
         CASE(a_stanza_too_large_for_a_link_delays_nothing),

@@ -453,8 +453,8 @@ static size_t count_requests_to_gateway(void)
     size_t count = 0;
     READ_EACH (read_peer_outbox, it, store_view(&store),
                apply_component_queue(SPAN("gw.example")), 0, &queued, NULL)
-        count += it.item->body_case == PEERING__ITEM__BODY_SUBSCRIPTION &&
-                 it.item->subscription->kind == STORE__SUBSCRIBE_KIND__SUBSCRIBE_ASK;
+        count += it.row->item->body_case == PEERING__ITEM__BODY_SUBSCRIPTION &&
+                 it.row->item->subscription->kind == STORE__SUBSCRIBE_KIND__SUBSCRIBE_ASK;
     return count;
 }
 
