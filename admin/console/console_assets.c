@@ -3,10 +3,10 @@
 
 void console_assets_answer(struct http_exchange *x)
 {
-    const struct span policy =
-        SPAN("default-src 'none'; script-src 'self'; connect-src 'self'; style-src 'self'; "
-             "img-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; "
-             "require-trusted-types-for 'script'");
+    const struct span policy = SPAN(
+        "default-src 'none'; script-src 'self'; connect-src 'self'; style-src 'self'; "
+        "img-src 'self' data:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; "
+        "require-trusted-types-for 'script'");
     const struct static_file *file = static_file_find(console_assets_files, x->request.path);
     if (file) {
         http_msg_body(x, static_file_begin(x, file, policy));

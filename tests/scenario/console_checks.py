@@ -99,7 +99,16 @@ def a_first_web_session_and_the_settings_are_described() -> None:
         filled = "document.querySelector('[name=logo]').value"
         wait_for("the logo", lambda: page.evaluate(filled).startswith("data:image/png"), 60)
         expect(page.submit() == "")
+        page.see("dd .logo", "")
+        page.evaluate("document.querySelector('dd .logo').decode()")
         inspect(page, "branding")
+        page.fill(".top", {"Language": "ko"})
+        page.scheme("dark")
+        page.resize(375, 800)
+        inspect(page, "branding-korean")
+        page.go("settings")
+        page.see("td strong", "메시지 보관 기간")
+        inspect(page, "titled-settings-korean")
 
 
 if __name__ == "__main__":

@@ -84,6 +84,8 @@ function Details({ kind, object }: { kind: Kind; object: StoredObject }) {
     !["uuid", "version", "notice", "name"].includes(key) &&
     !kind.fields[key]?.writeOnly &&
     formatValue(key, object[key]);
+  const shown = (key: string, text = formatValue(key, object[key])) =>
+    kind.fields[key]?.["x-image"] ? <img class="logo" src={text} alt={label(key)} /> : text;
   const sections = sectionsOf(kind.fields)
     .map(([title, keys]) => ({ title, keys: keys.filter(isShown) }))
     .filter(({ keys }) => keys.length);
@@ -92,7 +94,7 @@ function Details({ kind, object }: { kind: Kind; object: StoredObject }) {
       {sections.map(({ title, keys }) => (
         <>
           {title && <h3>{translate(title)}</h3>}
-          <Facts rows={keys.map((key) => [label(key), formatValue(key, object[key])])} />
+          <Facts rows={keys.map((key) => [label(key), shown(key)])} />
         </>
       ))}
     </>
