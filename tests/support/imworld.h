@@ -299,7 +299,7 @@ static inline void imworld_remove(struct imworld *w)
 static inline void imclient_describe(void *arg, struct frontend_description *about)
 {
     (void)arg;
-    *about = (struct frontend_description){"test", "127.0.0.1:1", "", ""};
+    *about = (struct frontend_description){"test", "127.0.0.1:1", "", "", NULL};
 }
 
 static inline void imclient_render_packet(void *arg, const struct packet *p,

@@ -123,7 +123,7 @@ static void send_down(struct service_stream *s, enum service_event kind, uint64_
 static void service_stream_describe(void *arg, struct frontend_description *about)
 {
     (void)arg;
-    *about = (struct frontend_description){"sim", "", "", ""};
+    *about = (struct frontend_description){"sim", "", "", "", NULL};
 }
 
 static void front_packet(void *arg, const struct packet *p, enum packet_wrap wrap,
