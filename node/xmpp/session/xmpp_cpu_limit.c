@@ -8,6 +8,8 @@
 #include "base/util/container_of.h"
 #include "base/util/mem.h"
 #include "node/im/core/im.h"
+#include "node/im/core/session_state.h"
+#include "node/im/presence/detached_status.h"
 #include "node/im/session/session.h"
 #include "node/xmpp/core/stream_channel.h"
 #include "node/xmpp/core/xmpp_session_state.h"
@@ -224,12 +226,22 @@ static bool share_is_iq_get(const struct xml_node *node)
     return span_is(node->name, "iq") && span_is(xml_node_attr(node, "type"), "get");
 }
 
+/* A page that has sent <closing/> will not resume its session. */
+static bool share_may_resume(const struct xmpp_session *f)
+{
+    for (const struct xmpp_cpu_limit_item *item = f->share.first; item; item = item->next)
+        if (xml_node_child(item->node, "closing", DETACHED_STATUS_NS))
+            return false;
+    return f->flow.is_on && f->flow.is_resumable && !(f->session && f->session->is_page_closed);
+}
+
 bool xmpp_cpu_limit_flush(struct xmpp_session *f, bool is_orderly)
 {
+    const bool is_resent = !is_orderly && share_may_resume(f);
+
     while (f->share.first) {
         struct xmpp_cpu_limit_item *item = f->share.first;
-        const bool is_taken = (is_orderly || !f->flow.is_on || !f->flow.is_resumable) &&
-                              !share_is_iq_get(item->node);
+        const bool is_taken = !is_resent && !share_is_iq_get(item->node);
         if (is_taken && xmpp_order_holds(f, item->node))
             return false;
         (void)share_next(&f->share);

@@ -95,6 +95,21 @@ static void queued_stanzas_of_a_resumable_stream_are_dropped(void **state)
     assert_null(strstr(bob.wire.data, "after all"));
 }
 
+static void queued_stanzas_of_a_closed_page_are_processed(void **state)
+{
+    (void)state;
+    xmppclient_send(&alice, "<enable " SM " resume='true'/>");
+    xmppclient_wants(&alice, "id='");
+    ask_much();
+    xmppclient_send(&alice,
+                    "<iq type='set' id='c'><closing xmlns='urn:presenced:session:0'/></iq>");
+    xmppclient_send(&alice, "<message to='" BOB "'><body>the last</body></message>");
+    xmppclient_leave(&alice, false);
+    assert_true(alice.is_paused);
+    xmppclient_wants(&bob, "after all");
+    xmppclient_wants(&bob, "the last");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -103,6 +118,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(queued_stanzas_are_processed_after_a_disconnect,
                                         share_setup, share_teardown),
         cmocka_unit_test_setup_teardown(queued_stanzas_of_a_resumable_stream_are_dropped,
+                                        share_setup, share_teardown),
+        cmocka_unit_test_setup_teardown(queued_stanzas_of_a_closed_page_are_processed,
                                         share_setup, share_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
