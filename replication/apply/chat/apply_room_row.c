@@ -321,6 +321,9 @@ bool apply_room_row_successor(struct apply *a, const struct apply_room_row *room
                               struct span *ret_user)
 {
     const Store__RoomMemberRow *best = NULL;
+    /* Anybody can register as a member of an open room. */
+    const Store__RoomAffiliation lowest =
+        room->row->config->is_members_only ? ROOM_PRIVILEGE_MEMBER : ROOM_PRIVILEGE_ADMIN;
 
     keyspace_room(&a->key, a->group, KEYSPACE_ROOM_MEMBER, room->name);
     const struct apply_list all = apply_list_prefix(a, KEYSPACE_ROOMS, SIZE_MAX);
@@ -328,8 +331,7 @@ bool apply_room_row_successor(struct apply *a, const struct apply_room_row *room
         const Store__RoomMemberRow *m =
             APPLY_UNPACK(a, all.rows[i].value, store__room_member_row);
         const struct span user = keyspace_text_at(all.rows[i].key, 1);
-        if (!m || m->affiliation < ROOM_PRIVILEGE_MEMBER ||
-            m->affiliation == ROOM_PRIVILEGE_OWNER ||
+        if (!m || m->affiliation < lowest || m->affiliation == ROOM_PRIVILEGE_OWNER ||
             (best &&
              (m->affiliation == best->affiliation ? m->stamp_us >= best->stamp_us
                                                   : m->affiliation < best->affiliation)) ||

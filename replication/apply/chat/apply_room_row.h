@@ -57,8 +57,8 @@ void apply_room_row_set_archive(struct apply *a, const struct apply_room_row *ro
 /* As read_room_affiliation(). */
 Store__RoomAffiliation apply_room_row_affiliation(struct apply *a, struct span room,
                                                   struct span address);
-/* Finds who follows a room's only owner: the earliest admin, or else the earliest member. Users
- * of other servers do not count. */
+/* Finds who follows a room's only owner: the earliest admin, or else the earliest member of a
+ * members-only room. Users of other servers do not count. */
 bool apply_room_row_successor(struct apply *a, const struct apply_room_row *room,
                               struct span *ret_user);
 /* AFFILIATION_NONE deletes the row. */

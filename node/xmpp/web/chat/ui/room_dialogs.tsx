@@ -373,7 +373,9 @@ export function roomMenu(conversation: Conversation): MenuItems {
     : t("You can join {0} again at any time.", title);
   const ownerText =
     conversation.affiliation === "owner"
-      ? t("If you are its only owner, its earliest admin or member takes over.")
+      ? t(
+          "If you are its only owner, the earliest admin, or member of a private room, takes over.",
+        )
       : "";
   return [
     mayInvite(room) && {

@@ -82,7 +82,7 @@ static const struct roomcase owners[] = {
 };
 
 static const struct roomcase leavers[] = {
-    {"created", 0, ROOMCASE_CREATE, "p", "", "", "configured", ""},
+    {"created", 0, ROOMCASE_CREATE, "pm", "", "", "configured", ""},
     {"an owner", 0, ROOMCASE_AFFILIATE, STORE_ALICE, "o", "", "affiliated:" STORE_ALICE ":o",
      ""},
     {"a member", 0, ROOMCASE_AFFILIATE, BOB, "m", "", "affiliated:" BOB ":m", ""},
@@ -94,6 +94,10 @@ static const struct roomcase leavers[] = {
     {"then the member", 'c', ROOMCASE_UNREGISTER, "", "", "",
      "affiliated:" BOB ":o; affiliated:" CAROL ":n", ""},
     {"then nobody", 'b', ROOMCASE_UNREGISTER, "", "", "", "affiliated:" BOB ":n", ""},
+    {"opened", 0, ROOMCASE_CONFIGURE, "p", "", "", "configured", ""},
+    {"a new owner", 0, ROOMCASE_AFFILIATE, BOB, "o", "", "affiliated:" BOB ":o", ""},
+    {"anybody registers", 'c', ROOMCASE_REGISTER, "Cat", "", "", "affiliated:" CAROL ":m", ""},
+    {"and does not follow", 'b', ROOMCASE_UNREGISTER, "", "", "", "affiliated:" BOB ":n", ""},
 };
 
 static void an_owner_who_leaves_passes_the_room_on(void **state)
