@@ -156,6 +156,8 @@ def a_position_is_private_unless_it_is_shared():
     inbox.read_up_to(ann, bare(names[0]), second, f"<shared xmlns='{NS}'/>")
     own = inbox.entry(me, bare(names[1]))
     expect(own["read"] == own["id"], own)
+    ann.ask(f"<block xmlns='urn:xmpp:blocking'><item jid='{bare(names[0])}'/></block>", "set")
+    expect("read" not in inbox.entry(me, bare(names[1])), "a blocked user sees the position")
 
 
 @case

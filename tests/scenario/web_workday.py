@@ -197,6 +197,21 @@ def a_reload_keeps_announcements_and_receipts() -> None:
 
 
 @case
+def reading_is_as_private_as_the_status() -> None:
+    pia, quinn = users("pia", "quinn")
+    sender, phone = signed_in(node(), "quinn"), signed_in(node(), "pia")
+    node().ctl("setting", "set", "presence.temporary", "false")
+    try:
+        with page_of("pia") as page:
+            sender.send(f"<message to='{pia}' type='chat' id='1'><body>There?</body></message>")
+            chat.open_listed(page, quinn)
+            wait_for("the position", lambda: inbox.unread(phone)[quinn] == 0, 60)
+            expect("read" not in inbox.entry(sender, pia), "the sender sees the position")
+    finally:
+        node().ctl("setting", "set", "presence.temporary", "true")
+
+
+@case
 def a_group_chat_notifies_and_its_owner_leaves() -> None:
     _, yves = users("xena", "yves")
     phone = signed_in(node(), "yves")

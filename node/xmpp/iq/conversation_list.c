@@ -347,7 +347,9 @@ static void list_read_contact(struct list_builder *l, struct conversation_scan_e
     list_check(l,
                read_conversation_state(view, e->address, read_archive_id_tag(view, e->address),
                                        l->list->user, READ_CONVERSATION_POSITION, &state));
-    e->read_by_contact = state.is_shared ? state.position : 0;
+    if (state.is_shared &&
+        read_privacy_blocks(view, e->address, READ_PRIVACY_PRESENCE_OUT, l->list->user) == 0)
+        e->read_by_contact = state.position;
 }
 
 /* Adds the next entry to the totals, and perhaps to the page. */

@@ -9,8 +9,8 @@ import { Call, calls, RING_MS, sendSignal } from "./call";
 import { readCallSignal, readReason } from "./call_text";
 import { explain, iq, me, send, StanzaError, stream } from "./client";
 import { addressOf, archivedMessage } from "./parse";
-import { isColleague, nameOf } from "./people";
-import { showsPresenceTo } from "./roster";
+import { nameOf } from "./people";
+import { maySeeUser } from "./presence";
 import { changed, toast } from "./store";
 
 const STORED_MS = 700; // for the stored signals that follow a stored proposal
@@ -48,8 +48,7 @@ function receiveProposal(
   const call = new Call(id, from, false, hasVideo);
   call.alert(RING_MS - ageMs);
   if (isCrossing) void call.answer(own.hasVideo);
-  // It would tell a stranger that the user is online.
-  else if (isColleague(bare(from)) || showsPresenceTo(bare(from))) call.signal("ringing");
+  else if (maySeeUser(bare(from))) call.signal("ringing");
 }
 
 function receiveFromPeer(call: Call, from: string, { action, reason }: CallSignal): void {

@@ -23,7 +23,8 @@ import {
 import type { Conversation } from "./conversation";
 import { check, list, refresh } from "./inbox";
 import { isPageId, setOutcome } from "./outcomes";
-import { isColleague, person } from "./people";
+import { person } from "./people";
+import { maySeeUser } from "./presence";
 import { showsPresenceTo } from "./roster";
 import { changed, changedNow } from "./store";
 
@@ -408,9 +409,8 @@ export function sendTyping(conversation: Conversation, isTyping: boolean): void 
   );
 }
 
-/** Users of other servers learn what the user has read only if they see the user's presence. */
 export function sharesReading({ jid, kind }: Conversation): boolean {
-  return kind === "chat" && (showsPresenceTo(jid) || isColleague(jid));
+  return kind === "chat" && maySeeUser(jid);
 }
 
 /** A receipt reveals that the user is online. A colleague gets one once the user has read or written in the chat. */

@@ -10,7 +10,7 @@ import { domain, iq, me, send, stream } from "./client";
 import { isColleague, setPhotoHash } from "./people";
 import { preferences } from "./preferences";
 import { seesPresenceOf, showsPresenceTo } from "./roster";
-import { sessionState, statusPayload } from "./status";
+import { isAnnounced, sessionState, statusPayload } from "./status";
 import { batched, changed } from "./store";
 
 const WATCHED_MAX = 100; // half of the server's default for all sessions of a user
@@ -180,7 +180,8 @@ export function broadcast(): void {
 export const updateSubscriptions = batched(150, () => {
   const wanted = new Set(
     [...preferences.awaited, ...shown.keys()].filter(
-      (jid) => hasTemporary && jid !== me && !seesPresenceOf(jid) && isColleague(jid),
+      (jid) =>
+        hasTemporary && isAnnounced() && jid !== me && !seesPresenceOf(jid) && isColleague(jid),
     ),
   );
   for (const jid of watched) {
@@ -215,11 +216,14 @@ export function watch(jid: string): () => void {
 
 export function forgetPresence(): void {
   for (const table of [ordinary, temporary, watched]) table.clear();
-  hasTemporary = false;
 }
 
-/** After the initial presence. */
-export async function startSubscriptions(): Promise<void> {
+/** Receipts, markers and "ringing" reveal that the user is online, so only these users get them. */
+export function maySeeUser(jid: string): boolean {
+  return showsPresenceTo(jid) || (hasTemporary && isColleague(jid));
+}
+
+export async function loadServerFeatures(): Promise<void> {
   const info = child(await iq("get", domain, stx`<query xmlns="${NS.discoInfo}"/>`), "query");
   hasTemporary = children(info, "feature").some(
     (feature) => attribute(feature, "var") === NS.temporary,

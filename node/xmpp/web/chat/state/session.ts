@@ -23,7 +23,7 @@ import type { Address } from "./parse";
 import { refreshPeople } from "./people";
 import { flushPositions, publishEarlyPositions } from "./positions";
 import { loadPreferences, onPreferences } from "./preferences";
-import { broadcast, forgetPresence, startSubscriptions, updateSubscriptions } from "./presence";
+import { broadcast, forgetPresence, loadServerFeatures, updateSubscriptions } from "./presence";
 import { endPush } from "./push";
 import { receive } from "./receive";
 import { forgetOccupancy } from "./room";
@@ -141,13 +141,14 @@ async function begin(): Promise<void> {
     if (room?.isLocal !== false) counter.forgetPosition(); // no server has that of another's room
   quietly(iq("set", me, stx`<enable xmlns="${NS.carbons}"/>`));
   quietly(loadBlocked());
+  quietly(loadServerFeatures());
   void keepTrying(loadRoster);
   await keepTrying(loadPreferences); // they have the status
   if (session !== sessionNumber) return;
   announce(true);
   flushOutbox();
   catchUp();
-  await startSubscriptions();
+  updateSubscriptions();
 }
 
 export function hasUnsaved(): boolean {
