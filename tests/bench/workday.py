@@ -371,7 +371,7 @@ def main() -> int:
     parser.add_argument("--occupants", type=int, default=5000, help="of the largest room")
     parser.add_argument("--clients", type=int, default=10100, help="for the memory")
     parser.add_argument("--crowd", type=int, default=3000, help="clients in the bursts")
-    parser.add_argument("--bursts", default=list(workday_bursts.BURSTS), type=lambda s: s.split(","))
+    parser.add_argument("--bursts", default=[*workday_bursts.BURSTS], type=lambda s: s.split(","))
     parser.add_argument("--settle", type=int, default=20, help="seconds after the morning")
     parser.add_argument("--most", type=int, default=25000, help="clients for the scale")
     parser.add_argument("--minutes", type=int, default=60, help="of the soak; at least 4")

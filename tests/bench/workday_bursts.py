@@ -122,8 +122,9 @@ class Crowd:
 
 def prepare(cluster: Any, users: int, group: int) -> None:
     """Gives the accounts their PEP items and rooms, one generator after the other."""
-    with contextlib.closing(Crowd(cluster, users, group, count=int(cluster.kind == "ejabberd"))) as c:
-        for process in c.processes:
+    count = int(cluster.kind == "ejabberd")  # it needs its PEP nodes one at a time
+    with contextlib.closing(Crowd(cluster, users, group, count=count)) as crowd:
+        for process in crowd.processes:
             process.stdin.write(b"prepare\n")
             if json.loads(process.stdout.readline())["failed"]:
                 raise machine.Failed("the PEP items or rooms were refused")

@@ -14,6 +14,7 @@
 #pragma once
 
 #include "presenced/store/v1/store.pb-c.h"
+#include <stdbool.h>
 
 struct apply;
 
