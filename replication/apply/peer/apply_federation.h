@@ -13,8 +13,9 @@
  * removes the items up to `position`, or with an `error` drops the component. */
 #pragma once
 
-#include "presenced/store/v1/store.pb-c.h"
 #include <stdbool.h>
+
+#include "presenced/store/v1/store.pb-c.h"
 
 struct apply;
 
