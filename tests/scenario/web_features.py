@@ -94,7 +94,7 @@ def no_character_of_a_message_is_lost():
         chat.has_once(page, texts)
         expect(page.texts(".text strong") == ["*.*"], page.texts(".text strong"))
 
-        log = "a line of a long log\n" * 1000
+        log = ("a line of a long log," * 20 + "\n") * 50  # the browser types it line by line
         chat.say(page, log)
         page.see(".composer .problem", "too long")
         chat.picture(page, "long-text")
