@@ -341,7 +341,7 @@ def archives_of_teams():
     refused_ = server().ctl("user", "remove", own, "--yes", may_fail=True)
     expect(refused_.returncode == 1 and "on hold" in refused_.stderr, refused_.stderr)
     teams = json.loads(server().ctl("team", "list", "-o", "json").stdout)["teams"]
-    local = {"ldapGroups": [], "role": "", "warning": ""}
+    local = {"ldapGroups": [], "role": "", "warning": "", "version": "0"}
     expect({"team": team, "users": 2, "archive": "hold", "rooms": 0, **local} in teams, teams)
     server().ctl("team", "leave", team, own)
     expect(server().ctl("team", "show", team).stdout.split() == ["USER", bare(one)], "not out")
