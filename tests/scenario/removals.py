@@ -76,7 +76,9 @@ def a_user_a_room_and_a_team_return():
     def state():
         shown = [("room", "show", "desk"), ("team", "show", "Traders")]
         line = document(node(), "line", "show", 4711)
-        return [user(node(), "uma"), line["users"], *(document(node(), *one) for one in shown)]
+        # Restoring is a change, so it gives them new versions.
+        documents = (document(node(), *one) | {"version": ""} for one in shown)
+        return [user(node(), "uma"), line["users"], *documents]
 
     before = state()
     subjects = [("user", "uma"), ("room", "desk"), ("team", "Traders")]
