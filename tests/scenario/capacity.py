@@ -148,8 +148,8 @@ def the_disk_forecast_uses_the_stored_history():
     expect(metric(node, "store_disk_full_seconds") == math.inf, "a forecast on the first day")
     node.stop()
     disk = shutil.disk_usage(node.folder)
-    growth = (disk.free - max(disk.total // 20, 10**9)) // 20
-    used = disk.total - disk.free
+    growth = (disk.free - max((disk.used + disk.free) // 20, 10**9)) // 20
+    used = disk.used
     # The past days end above today's use, so that they are positive on any disk.
     history.write_bytes(struct.pack(">I6Q", int(time.time()) // 86400 - 1,
                                     *(used + day * growth for day in range(6))))
