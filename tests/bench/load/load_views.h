@@ -36,7 +36,7 @@ void load_views_done(struct load_views *v);
 /* The client begins a new session. */
 void load_views_forget(struct load_views *v, uint32_t client);
 
-/* Records a presence stanza. Returns false if its sender is a stranger to the client. */
+/* Records a presence stanza. Returns false if its sender is no contact or occupant. */
 bool load_views_note(struct load_views *v, uint32_t client, struct span presence);
 
 /* How many of the statuses that the client knows differ from the true ones. */
