@@ -29,7 +29,7 @@ static void fields_of_all_kinds(void **state)
         text, "{\"sessions\":[{\"sessionId\":\"//4=\",\"user\":\"al\\\"ice\",\"resource\":\"\","
               "\"node\":\"\",\"protocol\":\"\",\"address\":\"\",\"tls\":\"\",\"show\":\"\","
               "\"priority\":-5,\"sinceUs\":\"18446744073709551615\",\"isOnline\":true,"
-              "\"unacked\":\"0\"}],\"hasMore\":false,\"nextPageToken\":\"\","
+              "\"unacked\":\"0\",\"transport\":\"\"}],\"hasMore\":false,\"nextPageToken\":\"\","
               "\"total\":\"0\",\"silentNodes\":[],\"warning\":\"\"}");
     struct strbuf written = {0};
     rpc_json_write(&list.base, &written);
