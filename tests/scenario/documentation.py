@@ -104,9 +104,9 @@ def the_index_leads_to_every_page():
 
 
 @case
-def only_the_upgrade_page_names_releases():
+def only_the_upgrade_pages_name_releases():
     pages = [page for page in [*manual_pages(), ROOT / "ARCHITECTURE.md"]
-             if page.name != "upgrade.md"]
+             if page.name not in ("upgrade.md", "older-upgrades.md")]
     found = occurrences(r"(?<![\w.])0\.[1-9]\.0(?!\.?\d)"
                         r"|(?i:(until|once) all nodes (are|have been) upgraded)", pages)
     expect(not found, "move these to upgrade.md or the changelog:", *found)
