@@ -21,6 +21,28 @@ from server import ROOT
 INDEX = ROOT / "docs/README.md"
 INSTALLED = "/usr/share/doc/presenced/"
 RELEASES = ("a33fadf", "346ed9f4", "ec5906a7", "d7c63ba8")
+FIRST_HITS = {
+    "MAM": "operate/archive", "message retention": "operate/archive", "GDPR": "operate/archive",
+    "MUC": "operate/rooms", "CUCM": "deploy/telephony-clusters", "Active Directory": "deploy/ldap",
+    "Jabber": "deploy/clients", "webhook": "integrate/webhooks", "bot": "integrate/bots",
+    "uninstall": "start/install", "DNS records": "start/dns",
+    "remove a node": "operate/maintenance", "lost administrator password": "operate/administration",
+    "--confirm-disable": "deploy/ldap", "auth.iterations": "reference/settings"}
+# Runs the site's search worker under Node.js, and prints the first hit for each argument.
+SEARCH = """
+const [folder, ...queries] = process.argv.slice(1);
+const read = (name) => fs.readFileSync(`${folder}/${name}`, "utf8");
+const worker = vm.createContext({
+  importScripts: (name) => vm.runInContext(read(name), worker),
+  fetch: async (name) => ({ json: () => JSON.parse(read(name)) }),
+  postMessage({ allowSearch, results }) {
+    if (allowSearch) queries.forEach((query) => worker.onmessage({ data: { query } }));
+    if (results) console.log(results[0]?.location);
+  },
+});
+worker.importScripts("worker.js");
+worker.onmessage({ data: { init: true } });
+"""
 
 
 def run(*command):
@@ -146,8 +168,10 @@ def the_site_builds():
         faults = [f"\n{page.relative_to(site)}: {fault}" for page in site.rglob("*.html")
                   for fault in site_faults(page)]
         expect(not faults, *faults)
-        search_index = (site / "search/search_index.json").read_text()
-        expect('"deploy/failover.html#add-a-witness"' in search_index, "the search lacks a page")
+        hits = run("node", "-e", SEARCH, site / "search", *FIRST_HITS).split()
+        wrong = [f"\n{query}: {hit}" for query, hit in zip(FIRST_HITS, hits, strict=True)
+                 if not hit.startswith(FIRST_HITS[query] + ".html")]
+        expect(not wrong, "the search finds another page first:", *wrong)
 
 
 def named_addresses(*commit):
