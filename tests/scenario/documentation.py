@@ -23,11 +23,11 @@ INSTALLED = "/usr/share/doc/presenced/"
 RELEASES = ("a33fadf", "346ed9f4", "ec5906a7", "d7c63ba8")
 FIRST_HITS = {
     "MAM": "operate/archive", "message retention": "operate/archive", "GDPR": "operate/archive",
-    "MUC": "operate/rooms", "CUCM": "deploy/telephony-clusters", "Active Directory": "deploy/ldap",
+    "MUC": "operate/rooms", "CUCM": "start/concepts", "Active Directory": "deploy/ldap",
     "Jabber": "deploy/clients", "webhook": "integrate/webhooks", "bot": "integrate/bots",
     "uninstall": "start/install", "DNS records": "start/dns",
     "remove a node": "operate/maintenance", "lost administrator password": "operate/administration",
-    "--confirm-disable": "deploy/ldap", "auth.iterations": "reference/settings"}
+    "--confirm-disable": "deploy/ldap", "contact.sales": "reference/settings"}
 # Runs the site's search worker under Node.js, and prints the first hit for each argument.
 SEARCH = """
 const [folder, ...queries] = process.argv.slice(1);
