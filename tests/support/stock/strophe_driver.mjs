@@ -78,11 +78,15 @@ async function connect() {
   }
 }
 
+// A command can cross the "offline" event, and the library throws if it writes without a socket.
+// The stanza then stays unacknowledged.
+const send = (stanza) => connection.authenticated && connection.send(stanza);
+
 await connect();
 await serve({
-  message: (to, type, body) => connection.send($msg({ to, type, id: body }).c("body", {}, body)),
-  presence: (to, type, show) => connection.send(show ? $pres({ to, type }).c("show", {}, show) : $pres({ to, type })),
-  join: (room, nickname) => connection.send(
+  message: (to, type, body) => send($msg({ to, type, id: body }).c("body", {}, body)),
+  presence: (to, type, show) => send(show ? $pres({ to, type }).c("show", {}, show) : $pres({ to, type })),
+  join: (room, nickname) => send(
     $pres({ to: `${room}/${nickname}` }).c("x", { xmlns: Strophe.NS.MUC }).c("history", { maxstanzas: "0" })),
   stop: () => new Promise((resolve) => {
     afterDisconnect = resolve;
