@@ -147,6 +147,8 @@ def both_states(s):
     s.central.environment.update(APNS=providers.apns_key_file(), FCM=providers.fcm_key_file())
     for name in "ab":
         (s.central.folder / name).mkdir()
+    s.central.ctl("room", "add", "ops", "ann")
+    s.central.ctl("team", "add", "Ops")
     bind = {"ca_certificate": ca, "bind_dn": MANAGER_DN, "bind_password": secret}
     ranks = ("im_primary", "im_secondary", "im_tertiary")
     services = {
@@ -273,6 +275,10 @@ def both_states(s):
         ),
         ("acl", {"name": "a", "address": a}, {"address": b, **note}),
         ("tlspeer", {"name": a}, {"ca_certificate": ca, **note}),
+        ("tlspeer", {"name": b}, {"follows_cluster": True}),
+        ("webhook", {"name": "a", "user": f"ann@{DOMAIN}"},
+         {"user": "", "room": f"ops@conference.{DOMAIN}", "enabled": False, "per_minute": 9}),
+        ("webhook", {"name": "b", "user": f"ann@{DOMAIN}"}, {"user": "", "team": "Ops"}),
         ("tlscontext", {"name": "a"}, {"peer_subjects": a, **note}),
         (
             "line",
