@@ -2,6 +2,7 @@
 #include "node/push/push_select.h"
 
 #include "base/util/cleanup.h"
+#include "cluster/services/directory/directory_profile.h"
 #include "cluster/services/push/push_device.h"
 #include "cluster/services/push/push_room.h"
 #include "node/im/core/im_commit.h"
@@ -78,7 +79,10 @@ static enum push_content_kind select_room_kind(struct select_job *job, struct sp
 
     if (span_is(which, "none"))
         return PUSH_CONTENT_NONE;
-    if (push_content_mentions(job->payload, user, nick, &job->arena))
+    const struct span name = directory_profile_roster_name(
+        job->view, directory_profile_visibility(job->view), user, true, &job->arena);
+    if (push_content_mentions(job->payload, user, nick, &job->arena) ||
+        (name.size && push_content_mentions(job->payload, user, name, &job->arena)))
         return PUSH_CONTENT_MENTION;
     return span_is(which, "mentions") && !job->content.is_encrypted ? PUSH_CONTENT_NONE
                                                                     : PUSH_CONTENT_ROOM;

@@ -276,6 +276,9 @@ def rooms_wake_a_device_also_after_its_session():
         say(owner, before, "pat, wake up")
         expect(phone.types(4)[2:] == ["room", "mention"], phone.types(4))
         expect(phone.pushes(4)[3]["aps"]["alert"]["title"] == f"{before}/Owner")
+        phone.node.ctl("user", "update", phone.name, "--display-name", "Robin Lee")
+        say(owner, before, "Robin Lee, wake up")
+        expect(phone.types(5)[4:] == ["mention"], phone.types(5))
     finally:
         phone.node.ctl("push", "update", "--rooms", "all", "--include-sender", "false")
     wire = signed_in(phone.node, phone.name, "phone")  # it joins no room this time
@@ -284,7 +287,7 @@ def rooms_wake_a_device_also_after_its_session():
     say(owner, before, "Pat has gone")
     hear(owner, before, "Pat has gone")
     chat(owner, phone.bare, CALL)
-    expect(phone.types(5)[4:] == ["call"], phone.types(5))
+    expect(phone.types(6)[5:] == ["call"], phone.types(6))
 
 
 @case
