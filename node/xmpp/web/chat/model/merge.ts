@@ -42,8 +42,10 @@ export class Merge<T> {
   async next(max: number): Promise<T[]> {
     const ready = this.release(max);
     if (ready.length > 0) return ready;
+    // A held result waits only for the archives that can still have a newer one.
+    const newest = Math.max(...this.held.slice(0, 1).map(this.timeOf));
     const behind = this.sources
-      .filter(({ reached }) => reached > -Infinity)
+      .filter(({ reached }) => reached > newest)
       .sort((a, b) => b.reached - a.reached || 0)
       .slice(0, PARALLEL);
     await Promise.all(

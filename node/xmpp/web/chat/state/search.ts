@@ -7,7 +7,7 @@ import { mentionsIn, query, readPage } from "./archive";
 import { explain, hasCondition, insist, me } from "./client";
 import { type Conversation, conversations } from "./conversation";
 import { type Address, addressOf, archivedMessage, parseResult } from "./parse";
-import { changed } from "./store";
+import { changed, changedNow } from "./store";
 
 const PAGE = 30;
 const FIRST_SCAN = 200; // messages of each archive; each further step takes four times as many
@@ -137,6 +137,7 @@ export class Search {
       changed();
       const next = await this.merge.next(this.wanted - this.found.length);
       this.found.push(...(await Promise.all(next.map(withCorrection))));
+      if (next.length > 0 && next.length === this.found.length) changedNow(); // the first results
     }
     this.isLoading = false;
     changed();

@@ -209,6 +209,13 @@ test("a recent result costs the same with ten times the history", async () => {
   assert.equal(await cost(1000), await cost(100));
 });
 
+test("a result does not wait for an archive that has only older messages", async () => {
+  const sources = [[30], ...[1, 2, 3].map(() => [40, 29, 28, 26, 25, 23]), [31]].map((times) => sourceOf(times, {}));
+  const merge = new Merge([{ ...sources[0], reached: Infinity }, ...sources.slice(1)], (time) => time);
+  assert.deepEqual([await merge.next(9), await merge.next(9)], [[], [30]]);
+  assert.equal(sources[1].reached, 25);
+});
+
 const markup = (parts) => parts.map((part) =>
   part.kind === "text" ? part.text : part.kind === "lines" ? markup(part.spans) : `${part.kind}(${part.spans ? markup(part.spans) : part.text})`).join("");
 
