@@ -136,6 +136,7 @@ def day(options: argparse.Namespace, results: dict[str, Figures]) -> list[Check]
 def large_room(cluster: Any, users: int, figures: Figures) -> list[Check]:
     """A room of that size fills and gets a message a second, while others chat."""
     chat = {"first": users, "users": BYSTANDERS, "rate": 50}
+    machine.wait_quiet(30, 0.15)  # the clients of the room before are logging out
     quiet = run(cluster, "chat", **chat, seconds=10)
     phases = cluster.load.place.folder / "phases"
     with ThreadPoolExecutor(1) as pool:
