@@ -209,17 +209,31 @@ static int bursts_log_in(struct load_world *w, uint32_t is_slow)
     return rc;
 }
 
+/* The other node with the fewest clients. A node may lack the open files for more than half. */
+static uint32_t bursts_emptiest(const uint32_t *clients, uint32_t count, uint32_t failed)
+{
+    uint32_t best = (failed + 1) % count;
+    for (uint32_t place = 0; place < count; place++)
+        if (place != failed && clients[place] < clients[best])
+            best = place;
+    return best;
+}
+
 /* The clients of a node, which the caller has frozen, move to the other nodes. */
 static int bursts_resume(struct load_world *w, uint32_t place)
 {
     const uint32_t count = w->options->place_count;
+    uint32_t clients[LOAD_OPTIONS_PLACES_MAX] = {0};
     if (count < 2)
         return ERR_INVALID;
-    for (uint32_t i = 0, moved = 0; i < w->client_count; i++)
+    for (uint32_t i = 0; i < w->client_count; i++)
+        clients[w->clients[i].place]++;
+    for (uint32_t i = 0; i < w->client_count; i++)
         if (w->clients[i].place == place) {
             if (load_client_is_online(&w->clients[i]))
                 load_world_drop(w, &w->clients[i]);
-            w->clients[i].place = (place + 1 + moved++ % (count - 1)) % count;
+            w->clients[i].place = bursts_emptiest(clients, count, place);
+            clients[w->clients[i].place]++;
         }
     (void)puts("{}"); /* the caller now kills the node */
     (void)fflush(stdout);
