@@ -24,13 +24,10 @@ static const struct {
     const char *name;
     unsigned weight;
 } scheduler_classes[SCHEDULER_CLASSES] = {
-    [SCHEDULER_CHAT] = {"chat", 64},
-    [SCHEDULER_OUTPUT] = {"output", 64},
-    [SCHEDULER_SESSION] = {"session", 32},
-    [SCHEDULER_REQUEST] = {"request", 32},
-    [SCHEDULER_PRESENCE] = {"presence", 16},
-    [SCHEDULER_FLOOD] = {"flood", 4},
-    [SCHEDULER_BACKGROUND] = {"background", 4},
+    [SCHEDULER_CHAT] = {"chat", 64},       [SCHEDULER_ROOM] = {"room", 64},
+    [SCHEDULER_OUTPUT] = {"output", 64},   [SCHEDULER_SESSION] = {"session", 32},
+    [SCHEDULER_REQUEST] = {"request", 32}, [SCHEDULER_PRESENCE] = {"presence", 16},
+    [SCHEDULER_FLOOD] = {"flood", 4},      [SCHEDULER_BACKGROUND] = {"background", 4},
     [SCHEDULER_LOGIN] = {"login", 2},
 };
 
@@ -48,7 +45,7 @@ static bool scheduler_has_room(struct im_worker *w, enum scheduler_class class)
         return true;
     /* Output and a few people's chat do not wait for other clients' commits. */
     if (class == SCHEDULER_OUTPUT ||
-        (class == SCHEDULER_CHAT && w->scheduler.queues[class].count < SCHEDULER_FEW_CHATS))
+        (class <= SCHEDULER_ROOM && w->scheduler.queues[class].count < SCHEDULER_FEW_CHATS))
         return window->begun < window->size;
     return work_window_is_open(window, class == SCHEDULER_FLOOD && !w->outage.is_on);
 }
@@ -132,7 +129,7 @@ static void scheduler_turn(struct message *m, void *owner)
         load_probe_send(w,
                         scheduler_has_backlog(s) &&
                             im_worker_now_ms(w) - s->backlog_ms >= SCHEDULER_BUSY_MS,
-                        s->queues[SCHEDULER_CHAT].count >= SCHEDULER_BUSY_CHATS);
+                        s->queues[SCHEDULER_ROOM].count >= SCHEDULER_BUSY_CHATS);
     }
     if (!wheel_is_set(&s->timer))
         loop_timer_after(w->loop, &s->timer, SCHEDULER_CHECK_MS);

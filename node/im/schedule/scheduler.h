@@ -22,7 +22,8 @@ struct metric;
 
 /* By falling priority. */
 enum scheduler_class {
-    SCHEDULER_CHAT,       /* room messages, and whatever interactive work waits for */
+    SCHEDULER_CHAT,       /* whatever interactive work waits for */
+    SCHEDULER_ROOM,       /* room messages */
     SCHEDULER_OUTPUT,     /* the writes of a fan-out (output_batch.h) */
     SCHEDULER_SESSION,    /* resumptions and binds */
     SCHEDULER_REQUEST,    /* requests to the server */

@@ -15,7 +15,8 @@ struct xmpp_priority xmpp_priority_of(const struct xml_node *element, size_t unf
     if (unfinished_count >= XMPP_PRIORITY_FLOOD_COUNT)
         return (struct xmpp_priority){true, SCHEDULER_FLOOD};
     if (span_is(element->name, "message"))
-        return (struct xmpp_priority){span_is(type, "groupchat"), SCHEDULER_CHAT};
+        return span_is(type, "groupchat") ? (struct xmpp_priority){true, SCHEDULER_ROOM}
+                                          : (struct xmpp_priority){false, SCHEDULER_CHAT};
     /* Heartbeats, and what passes between clients, such as the signalling of a call. */
     if (span_index(to, '/') < to.size || xml_node_child(element, "ping", XMPP_NS_PING))
         return (struct xmpp_priority){false, SCHEDULER_CHAT};

@@ -15,7 +15,7 @@ static void only_bulk_elements_wait(void **state)
         struct xmpp_priority priority;
     } rows[] = {
         {"<message to='b@x' type='chat'/>", 0, {false, SCHEDULER_CHAT}},
-        {"<message to='r@x' type='groupchat'/>", 0, {true, SCHEDULER_CHAT}},
+        {"<message to='r@x' type='groupchat'/>", 0, {true, SCHEDULER_ROOM}},
         {"<message to='b@x'/>", XMPP_PRIORITY_FLOOD_COUNT, {true, SCHEDULER_FLOOD}},
         {"<presence/>", XMPP_PRIORITY_FLOOD_COUNT, {true, SCHEDULER_PRESENCE}},
         {"<iq type='get'><ping xmlns='urn:xmpp:ping'/></iq>", 0, {false, SCHEDULER_CHAT}},
