@@ -14,6 +14,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 import occupant
 import peers
+import uploads
 import web_client as chat
 from browser import Browser
 from calendars import Graph
@@ -529,6 +530,26 @@ def long_lists_load_while_the_user_scrolls():
         page.see(".upload [role=alert]", "larger than 1 MB")
         page.click(f".upload {chat.button('Cancel')}")
     first.leave()
+
+
+@case
+def a_file_link_outlasts_the_public_url():
+    n1 = node()
+    n1.add_users("reader")
+    bob = signed_in(n1, "bob")
+    n1.ctl("setting", "set", "web.public_url", "https://former.test")
+    link = uploads.upload(n1, bob, b"minutes")
+    n1.ctl("setting", "set", "web.public_url", "--default")
+    expect(link.startswith("https://former.test/"), link)
+    foreign = f"https://other.test/upload/{'0' * 32}/b.txt"
+    with page_of("reader") as page:
+        chat.open_chat(page, BOB)
+        for url in (foreign, link):
+            bob.message(f"reader@{DOMAIN}", url)
+        page.see("a[title='Download a.txt']", "")
+        expect(chat.download(page, "a.txt") == "minutes")
+        page.see(f"a[title='Open b.txt'][href='{foreign}']", "")
+    bob.leave()
 
 
 if __name__ == "__main__":

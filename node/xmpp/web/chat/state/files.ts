@@ -31,22 +31,32 @@ export function localUrl(url: string): string | undefined {
     : undefined;
 }
 
+/** Where the file would be at the connected node, if the link has a former name of this cluster. */
+export function formerUrl(url: string): string | undefined {
+  const path =
+    URL.canParse(url) && /\/upload\/[0-9a-f]{32}\/[^/]+$/.exec(new URL(url).pathname);
+  return path ? `https://${stream.socket.server}${path[0]}` : undefined;
+}
+
 export interface Preview {
   size?: number;
   type?: string;
   /** An object URL, if it is an image. */
   image?: string;
   isGone?: boolean;
+  /** This cluster has the file. Its ID is random, so the host of the link does not matter. */
+  isStored?: boolean;
 }
 
 const previews = new Map<string, Promise<Preview>>();
 
 /** It bypasses the browser's cache, which would keep the image after a logout. */
-async function fetchPreview(url: string): Promise<Preview> {
+async function fetchPreview(url: string, isOwn: boolean): Promise<Preview> {
   const head = await fetch(url, { method: "HEAD", cache: "no-store", credentials: "omit" });
-  if (head.status === 404) return { isGone: true };
+  if (head.status === 404) return { isGone: isOwn };
   if (!head.ok) throw new Error(`${url}: ${head.status}`);
   const preview = {
+    isStored: true,
     size: Number(head.headers.get("content-length")),
     type: head.headers.get("content-type") ?? "",
   };
@@ -69,11 +79,12 @@ export async function fetchMedia(url: string, type: string): Promise<string> {
 }
 
 export function previewOf({ url }: SharedFile): Promise<Preview> {
-  const local = localUrl(url);
+  const own = localUrl(url);
+  const local = own ?? formerUrl(url);
   if (!local) return Promise.resolve({});
   const preview =
     previews.get(url) ??
-    fetchPreview(local).catch((): Preview => {
+    fetchPreview(local, own !== undefined).catch((): Preview => {
       previews.delete(url);
       return {};
     });

@@ -19,6 +19,7 @@ import { stream } from "../state/client";
 import {
   cancelUpload,
   fetchMedia,
+  formerUrl,
   localUrl,
   PREVIEW_BYTES_MAX,
   previewOf,
@@ -72,13 +73,14 @@ function Player({ url, name, type }: { url: string; name: string; type: string }
 
 export function FileCard({ file }: { file: SharedFile }) {
   const { name } = file;
-  const url = localUrl(file.url);
   const {
     size = file.size,
     type = "",
     image,
     isGone,
+    isStored,
   } = useRequest(`${file.url} ${stream.socket.server}`, () => previewOf(file)).data ?? {};
+  const url = localUrl(file.url) ?? (isStored ? formerUrl(file.url) : undefined);
   const host = url ? "" : /\/\/(?:[^/?#\\]*@)?([^/?#\\]*)/.exec(file.url)?.[1];
   const details = isGone
     ? t("This file is no longer available.")
