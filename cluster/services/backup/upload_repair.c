@@ -279,20 +279,39 @@ static int repair_survey_folder(struct upload_repair *r)
     return rc;
 }
 
-static void repair_survey_turn(struct upload_repair *r)
+static uint64_t repair_members(const struct upload_census *c)
 {
-    CLEANUP(strbuf_done) struct strbuf path = {0};
-    char wanted[32], recorded[sizeof(wanted)] = "";
-    const uint64_t began_ms = monoclock_ms();
-    strbuf_printf(&path, "%s/uploads/.members", r->data_dir);
+    uint64_t sum = 0;
+    for (size_t i = 1; i < c->node_count; i++)
+        sum += c->nodes[i].id;
+    return sum;
+}
+
+/* Whether the last survey was of these nodes. If not, appends the file and the text that record
+ * one. */
+static bool repair_is_surveyed(const struct upload_census *c, struct strbuf *path,
+                               struct strbuf *wanted)
+{
+    char recorded[32] = "";
+    strbuf_printf(path, "%s/uploads", c->services->node->data_dir);
+    if (access(path->data, F_OK) < 0)
+        return true;
+    strbuf_add_text(path, "/.members");
     /* The suffix makes a node survey once what a release without the lists has stored. */
-    (void)snprintf(wanted, sizeof(wanted), "%016" PRIx64 " 2\n", r->members + r->sites);
-    FILE *file = fopen(path.data, "re");
+    strbuf_printf(wanted, "%016" PRIx64 " 2\n", repair_members(c) + repair_sites(c));
+    FILE *file = fopen(path->data, "re");
     if (file) {
         (void)!fgets(recorded, sizeof(recorded), file);
         (void)fclose(file);
     }
-    if (strcmp(recorded, wanted) == 0) {
+    return strcmp(recorded, wanted->data) == 0;
+}
+
+static void repair_survey_turn(struct upload_repair *r)
+{
+    CLEANUP(strbuf_done) struct strbuf path = {0}, wanted = {0};
+    const uint64_t began_ms = monoclock_ms();
+    if (repair_is_surveyed(&r->census, &path, &wanted)) {
         r->folder = FILE_STORE_FOLDERS;
         return;
     }
@@ -304,9 +323,9 @@ static void repair_survey_turn(struct upload_repair *r)
         }
     }
     r->has_more = true;
-    file = r->folder == FILE_STORE_FOLDERS ? fopen(path.data, "we") : NULL;
+    FILE *file = r->folder == FILE_STORE_FOLDERS ? fopen(path.data, "we") : NULL;
     if (file) { /* if this is lost, the survey is repeated */
-        (void)fputs(wanted, file);
+        (void)fputs(wanted.data, file);
         (void)fclose(file);
     }
 }
@@ -358,6 +377,15 @@ static void repair_check(struct check_report *report)
          "uploads that would not survive the loss of this node's site",
          "they are copied once a node of another site is up and has disk space"},
     };
+    CLEANUP(strbuf_done) struct strbuf path = {0}, wanted = {0};
+    struct upload_census census;
+
+    upload_census_init(&census, report->services);
+    /* First, because the survey adds to the lists. */
+    if (census.node_count > 1 && !repair_is_surveyed(&census, &path, &wanted))
+        check_report_note(
+            report, "disk.upload_survey", "wait for it before you remove a node",
+            "the nodes have changed, and the copies of uploads are being counted");
     for (size_t i = 0; i < COUNT_OF(rows); i++) {
         CLEANUP(strbuf_done) struct strbuf ids = {0};
         const size_t count =
@@ -388,10 +416,8 @@ static void repair_returned(struct services_task *task)
 
 static void repair_note_nodes(struct upload_repair *r)
 {
-    uint64_t members = 0;
     upload_census_init(&r->census, r->services);
-    for (size_t i = 1; i < r->census.node_count; i++)
-        members += r->census.nodes[i].id;
+    const uint64_t members = repair_members(&r->census);
     const uint64_t reachable = repair_reachable(&r->census);
     const uint64_t sites = repair_sites(&r->census);
     if (members == r->members && reachable == r->reachable && sites == r->sites)
