@@ -202,6 +202,7 @@ static struct c2s_limits worker_limits(const struct worker *w,
         .unread_max = settings->unread_max,
         .component_rate = (uint32_t)settings->component_rate,
         .bosh_wait_ms = (uint32_t)settings->bosh_wait_ms,
+        .hides_nodes = !settings->names_nodes,
         .has_registration = settings->has_registration,
         .registrations_max = settings->registrations_max,
     };

@@ -285,6 +285,7 @@ int worker_set_open(struct worker_set *workers, const char *domain, struct strbu
     workers->uploads = (struct upload_config){
         .data_dir = workers->config.node->data_dir,
         .domain = workers->domain,
+        .host = node_config_client_address(workers->config.node),
         .web_port = web->is_enabled ? (uint16_t)web->port : 0,
         .node_id = status.node_id,
         .replica = workers->config.replica,

@@ -283,7 +283,7 @@ static void admin_dns_list(struct rpc_call *call, const Admin__ListDnsRequest *r
     dns_add_hosts(&list, &s, NULL);
     struct cluster_settings settings;
     cluster_settings_get(&settings, replica_view(services->replica));
-    if (!settings.upload_url[0] && !settings.public_url[0])
+    if (!settings.upload_url[0] && !settings.public_url[0] && !settings.has_node_links)
         dns_add_hosts(&list, &s, "upload"); /* any node serves uploaded files */
     dns_add_uds(&list, &uds, &domains, uds.is_remote || s.count == 0);
     dns_add_edge(&list, &domains);

@@ -23,6 +23,7 @@ verbs, _COMMAND_ *--help* a command's options, and *--help-all* every command.
 	password or the join token. It can be repeated after a failure. With --secure, the node has
 	no SIP without TLS, and a new cluster gets a password policy and other safe settings.
 	With --recommended, a new cluster gets the values of *setting recommend*.
+	With --public-url, the node opens its port, and a new cluster gets that URL.
 	Behind NAT, --listen gives the address to bind. With --running, the node has been started
 	by other means, as in a container: it needs no root, writes no file, and leaves a cluster
 	that has users as it is.

@@ -69,6 +69,17 @@ def clients_are_told_of_the_others():
         expect(told.address == (backup if node.address == home else home), node.name, told.name)
         alice.leave()
 
+    def location():
+        alice = signed_in(made.nodes[0], "alice", "a")
+        told = alice.enable().get("location")
+        alice.leave()
+        return told
+
+    made.nodes[0].ctl("setting", "set", "failover.name_nodes", "false")
+    wait_for("session without a location", lambda: not location())
+    made.nodes[0].ctl("setting", "set", "failover.name_nodes", "--default")
+    wait_for("location", location)
+
 
 @case
 def rolling_drain():

@@ -29,6 +29,7 @@
 
 enum {
     INSTALL_FILE_MAX = 1 << 20,
+    INSTALL_WEB_PORT = 5443,
     INSTALL_BESIDE_LINK_PORT = 7501,
     INSTALL_BESIDE_ADMIN_PORT = 9444
 };
@@ -169,8 +170,13 @@ static void install_node_file(const struct cli_install *node, bool has_address,
                       node->is_console_local ? "" : ", public: true");
         return;
     }
-    if (!node->is_console_local || node->is_secure)
+    /* A central node's web listener serves the public URL too. */
+    const bool has_public_web =
+        node->public_port && (node->is_telephony || node->public_port != INSTALL_WEB_PORT);
+    if (!node->is_console_local || node->is_secure || has_public_web)
         strbuf_add_text(out, "listeners:\n");
+    if (has_public_web)
+        strbuf_printf(out, "  public_web: {enabled: true, port: %u}\n", node->public_port);
     if (!node->is_console_local && has_address)
         strbuf_printf(out, "  admin: {address: \"%s\"}\n", node->address);
     else if (!node->is_console_local)

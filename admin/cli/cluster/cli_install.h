@@ -14,6 +14,7 @@ struct cli_install {
     const char *beside;      /* likewise: the node whose machine this witness shares, or NULL */
     const char *listen;      /* an IP address, or NULL */
     const char *cert_file, *key_file; /* NULL: those of that node */
+    unsigned public_port;             /* of the public URL; 0: none */
     bool is_witness, is_telephony, is_console_local, is_secure;
 
     /* Set by cli_install_check(). */

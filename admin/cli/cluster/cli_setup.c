@@ -14,6 +14,7 @@
 #include "presenced/admin/v1/admin.rpc.h"
 #include "proto/auth/address.h"
 #include "proto/auth/saslprep.h"
+#include "proto/http/url_place.h"
 #include "proto/rpc/rpc_status.h"
 #include "proto/rpc/setup_values.h"
 
@@ -30,6 +31,7 @@ struct setup {
     bool has_users;  /* with is_running: the cluster is in use, and stays as it is */
     char host[SETUP_HOST_MAX + 1], name[SETUP_NAME_SIZE];
     struct address_part domain;
+    struct strbuf public_url;       /* empty: none */
     char secret[CLI_PASSWORD_SIZE]; /* the admin's password, or the join token */
 };
 
@@ -70,6 +72,8 @@ static const char *setup_find_conflict(const struct setup *s)
         return "a node that is restored gets its domain and its users from the backup";
     if (s->join && (command->domain || s->admin))
         return "a node that joins gets its domain and its users from the cluster";
+    if (s->node.is_witness && s->node.public_port)
+        return "a witness does not serve the public URL";
     if (s->node.beside && !s->node.is_witness)
         return "--beside needs --witness";
     if (!s->join && (command->token || s->node.is_witness))
@@ -77,6 +81,18 @@ static const char *setup_find_conflict(const struct setup *s)
     if (!s->join && !s->is_empty && (!command->domain || !s->admin))
         return "give --domain and --admin for a new cluster, or --join, or --for-restore";
     return NULL;
+}
+
+static bool setup_read_public_url(struct setup *s)
+{
+    const char *url = cli_command_flag(s->command, "public-url");
+    struct url_place place = {0};
+
+    if (url && (url_place_origin(span_text(url), &s->public_url) != NULL ||
+                !url_place_parse(strbuf_span(&s->public_url), 0, &place)))
+        return false;
+    s->node.public_port = place.port;
+    return true;
 }
 
 static const char *setup_read_options(struct setup *s)
@@ -113,6 +129,8 @@ static const char *setup_read_options(struct setup *s)
         return "--beside is not a node's name";
     if (!s->node.cert_file != !s->node.key_file || (!s->node.cert_file && !s->node.beside))
         return "--cert and --key are required";
+    if (!setup_read_public_url(s))
+        return "--public-url must be https://HOST or https://HOST:PORT";
     const char *conflict = setup_find_conflict(s);
     if (conflict)
         return conflict;
@@ -260,20 +278,21 @@ static int setup_apply_values(const struct setup *s,
     return exit_code;
 }
 
-/* Links to uploaded files name upload.DOMAIN, which any node serves. If the certificate lacks
- * that name, they name this node. */
-static int setup_place_uploads(const struct setup *s)
+/* Links to uploaded files name the public URL or upload.DOMAIN, which any node serves. If the
+ * certificate lacks that name, they name the sender's node until a public URL is set. */
+static int setup_set_urls(const struct setup *s)
 {
-    CLEANUP(strbuf_done) struct strbuf shared = {0}, url = {0};
+    CLEANUP(strbuf_done) struct strbuf shared = {0};
 
+    if (s->public_url.size)
+        return setup_set(s, "web.public_url", s->public_url.data);
     strbuf_printf(&shared, "upload.%s", s->domain.bytes);
     if (s->node.is_telephony || cli_install_covers(&s->node, shared.data) ||
-        setup_is_set(s, "upload.url"))
+        setup_is_set(s, "upload.url") || setup_is_set(s, "upload.node_links"))
         return CLI_EXIT_OK;
-    setup_add_url(s, "5443", &url);
-    (void)printf("the certificate does not cover %s, so upload.url is set to %s\n", shared.data,
-                 url.data);
-    return setup_set(s, "upload.url", url.data);
+    (void)printf("the certificate does not cover %s, so upload.node_links is set\n",
+                 shared.data);
+    return setup_set(s, "upload.node_links", "true");
 }
 
 /* Whether the cluster has a user, other than the one whom an interrupted run has left without a
@@ -336,7 +355,7 @@ static int setup_enter_cluster(struct setup *s)
     }
     if (status->is_initialised) {
         (void)printf("%s is already a node of %s\n", s->name, status->domain);
-        exit_code = s->join ? cli_node_wait_until_joined(command) : setup_place_uploads(s);
+        exit_code = s->join ? cli_node_wait_until_joined(command) : setup_set_urls(s);
     } else if (s->join) {
         command->args[0] = s->join;
         command->token = s->secret;
@@ -344,7 +363,7 @@ static int setup_enter_cluster(struct setup *s)
     } else {
         exit_code = cli_cluster_init(command);
         if (exit_code == CLI_EXIT_OK)
-            exit_code = setup_place_uploads(s);
+            exit_code = setup_set_urls(s);
     }
     if (exit_code == CLI_EXIT_OK && !s->join && s->node.is_secure)
         exit_code = setup_apply_values(s, setup_values_secure);
@@ -393,7 +412,10 @@ static void setup_print_next_steps(const struct setup *s)
     CLEANUP(strbuf_done) struct strbuf console = {0}, chat = {0};
 
     setup_add_url(s, "9443/", &console);
-    setup_add_url(s, "5443/chat/", &chat);
+    if (s->public_url.size && !s->join)
+        strbuf_printf(&chat, "%s/chat/", s->public_url.data);
+    else
+        setup_add_url(s, "5443/chat/", &chat);
     if (s->has_users)
         (void)printf("the cluster has users already, so nothing was changed\n");
     if (s->node.is_witness || s->has_users)
@@ -459,11 +481,10 @@ static int setup_run(struct cli_command *command)
     struct setup s = {.command = command};
     const char *wrong = setup_read_options(&s);
 
-    if (wrong) {
+    if (wrong)
         cli_output_error("presencectl setup --help", "%s", wrong);
-        return CLI_EXIT_USAGE;
-    }
-    const int exit_code = setup_run_steps(&s);
+    const int exit_code = wrong ? CLI_EXIT_USAGE : setup_run_steps(&s);
+    strbuf_done(&s.public_url);
     explicit_bzero(s.secret, sizeof(s.secret));
     command->token = NULL;
     return exit_code;
@@ -478,6 +499,8 @@ static const struct cli_flag setup_flags[] = {
     {"running", NULL, "The node runs already; set up its cluster unless that has users.", NULL},
     {"secure", NULL, "No SIP without TLS; a new cluster also gets the safe settings.", NULL},
     {"recommended", NULL, "A new cluster gets the recommended settings.", NULL},
+    {"public-url", "URL", "Listen on this URL's port; with --domain, also set web.public_url.",
+     NULL},
     {"name", "NAME", "The node's name; default: the first label of HOST.", NULL},
     {"site", "SITE", "The node's data centre or availability zone.", NULL},
     {"witness", NULL, "The node votes but serves no clients.", NULL},

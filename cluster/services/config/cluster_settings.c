@@ -183,6 +183,9 @@ static const struct settings_key keys[] = {
     SETTINGS_BOOL(struct cluster_settings, refuses_connections, "failover.refuse_connections",
                   "false",
                   "Whether a drained or impaired node refuses clients while another serves."),
+    SETTINGS_BOOL(struct cluster_settings, names_nodes, "failover.name_nodes", "true",
+                  "Whether XMPP clients are told other nodes' names. Turn it off if they reach "
+                  "only a load balancer."),
     SETTINGS_BOOL(struct cluster_settings, hands_over_vote, "failover.hand_over_vote", "false",
                   "Whether a pair's node hands its vote to its partner before it stops."),
     SETTINGS_SIZE(struct cluster_settings, upload_max, "upload.max", "50MiB", "0", "10GiB",
@@ -194,6 +197,9 @@ static const struct settings_key keys[] = {
     SETTINGS_TEXT(struct cluster_settings, upload_url, "upload.url", "",
                   "Base URL of a reverse proxy that forwards /upload/, if clients do not use "
                   "web.public_url or https://upload.DOMAIN:5443."),
+    SETTINGS_BOOL(struct cluster_settings, has_node_links, "upload.node_links", "false",
+                  "Whether file links name the sender's node in place of upload.DOMAIN. "
+                  "upload.url and web.public_url take precedence."),
     SETTINGS_U32(struct cluster_settings, archive_days, "archive.days", "0", "0", "36500",
                  "Days an archived message is kept; 0 keeps it forever."),
     SETTINGS_BOOL(
@@ -244,7 +250,8 @@ static const struct settings_key keys[] = {
                  "128", "Minimum characters of a new local password; 0: no minimum."),
     SETTINGS_U32(struct cluster_settings, password_admin_length_min,
                  "password.admin_length_min", "0", "0", "128",
-                 "The same for users with a role and for application users, if it is higher."),
+                 "Minimum characters of a new password for a user with a role or an "
+                 "application user, if above password.length_min."),
     SETTINGS_BOOL(struct cluster_settings, password_rejects_name, "password.reject_name",
                   "false", "Whether a new local password must not contain the user's name."),
     SETTINGS_BOOL(struct cluster_settings, auth_plain, "auth.plain", "true",

@@ -148,6 +148,8 @@ struct cluster_settings {
     struct cluster_settings_room room_defaults;
     bool has_closed_team_rooms;                 /* rooms.team_members_only */
     bool refuses_connections;                   /* failover.refuse_connections */
+    bool names_nodes;                           /* failover.name_nodes */
+    bool has_node_links;                        /* upload.node_links */
     bool hands_over_vote;                       /* failover.hand_over_vote */
     uint64_t upload_max;                        /* bytes per file; 0 disables uploads */
     uint64_t upload_day_max;                    /* bytes per user and day */

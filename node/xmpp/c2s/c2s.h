@@ -50,6 +50,7 @@ struct c2s_limits {
     size_t unread_max;           /* bytes queued for a client that does not read */
     uint32_t component_rate;     /* the rate limit for a component */
     uint32_t bosh_wait_ms;       /* longest hold of a BOSH request */
+    bool hides_nodes;            /* failover.name_nodes is off */
     bool has_registration;       /* in-band registration */
     uint32_t registrations_max;  /* per hour and IP address */
     char reserved_names[C2S_RESERVED_SIZE]; /* names that cannot be registered */

@@ -23,7 +23,8 @@
  * redirected to a node. */
 static const struct redirect *c2s_redirect_table(const struct c2s *c)
 {
-    return edge_policy_has(&c->peer, EDGE_OUTSIDE) || edge_policy_has(&c->peer, EDGE_PUBLIC)
+    return c->service->config.limits.hides_nodes || edge_policy_has(&c->peer, EDGE_OUTSIDE) ||
+                   edge_policy_has(&c->peer, EDGE_PUBLIC)
                ? NULL
                : c->service->config.redirect;
 }

@@ -16,6 +16,7 @@ struct replica;
 struct upload_config {
     const char *data_dir;
     const char *domain;
+    const char *host;                  /* by which clients reach this node; may be empty */
     uint16_t web_port;                 /* the same on all nodes; 0 disables uploads */
     uint64_t node_id;                  /* this node */
     struct replica *replica;           /* settings, and the secret that signs slots */

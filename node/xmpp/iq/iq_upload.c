@@ -77,9 +77,13 @@ void iq_upload_base(const struct upload_config *place, const struct cluster_sett
     struct span url = span_text(settings->upload_url);
     while (url.size && url.ptr[url.size - 1] == '/')
         url.size--;
-    if (url.size)
-        strbuf_add(out, url);
-    else if (url_place_origin(span_text(settings->public_url), out) != NULL) /* none is set */
+    strbuf_add(out, url);
+    if (url.size || url_place_origin(span_text(settings->public_url), out) == NULL)
+        return;
+    if (settings->has_node_links && place->host[0])
+        strbuf_printf(out, strchr(place->host, ':') ? "https://[%s]:%u" : "https://%s:%u",
+                      place->host, (unsigned)place->web_port);
+    else
         strbuf_printf(out, "https://" UPLOAD_CONFIG_HOST "%s:%u", place->domain,
                       (unsigned)place->web_port);
 }
