@@ -170,7 +170,8 @@ static void check_certs_upload(struct check_report *c, const struct certs_served
 
     cluster_settings_get(&settings, replica_view(services->replica));
     if (!services->node->listeners.web.is_enabled || settings.upload_url[0] ||
-        settings.public_url[0] || settings.upload_max == 0 || settings.upload_day_max == 0)
+        settings.public_url[0] || settings.has_node_links || settings.upload_max == 0 ||
+        settings.upload_day_max == 0)
         return;
     strbuf_printf(&host, "upload.%s", domain);
     if (check_certs_covers(served, host.data))
@@ -252,7 +253,10 @@ void check_certs_run(struct check_report *c)
         return;
     const struct directory_domain_list domains =
         directory_domain_all(replica_view(c->services->replica), &c->arena);
-    check_certs_hosts(c, &served, domains.count ? domains.names[0] : NULL);
+    struct cluster_settings settings;
+    cluster_settings_get(&settings, replica_view(c->services->replica));
+    if (settings.names_nodes || !settings.public_url[0])
+        check_certs_hosts(c, &served, domains.count ? domains.names[0] : NULL);
     check_certs_public_url(c, &served);
     if (node->kind == NODE_CONFIG_CENTRAL)
         check_certs_domains(c, &served, domains);

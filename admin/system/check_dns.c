@@ -19,17 +19,24 @@
 enum { CHECK_DOMAINS_MAX = 16 }; /* further domains are a warning */
 
 static int check_dns_xmpp(struct check_report *c, const char *servers, const char *domain,
-                          size_t nodes)
+                          size_t nodes, bool is_balanced)
 {
     struct dns_lookup_services found;
     const int rc = dns_lookup_service(servers, "_xmpp-client._tcp", domain, &found);
 
     if (rc < 0 && rc != ERR_NOT_FOUND)
         return rc;
-    check_report_add(
-        c, "dns.clients", found.count < nodes ? CHECK_REPORT_WARN : CHECK_REPORT_PASS,
-        "add what presencectl dns prints to the zone",
-        "_xmpp-client._tcp.%s names %zu of %zu nodes", domain, MIN(found.count, nodes), nodes);
+    if (is_balanced)
+        check_report_add(c, "dns.clients", found.count ? CHECK_REPORT_PASS : CHECK_REPORT_WARN,
+                         "add an SRV record that names the load balancer",
+                         "_xmpp-client._tcp.%s %s", domain,
+                         found.count ? "exists" : "does not exist");
+    else
+        check_report_add(c, "dns.clients",
+                         found.count < nodes ? CHECK_REPORT_WARN : CHECK_REPORT_PASS,
+                         "add what presencectl dns prints to the zone",
+                         "_xmpp-client._tcp.%s names %zu of %zu nodes", domain,
+                         MIN(found.count, nodes), nodes);
     return 0;
 }
 
@@ -93,7 +100,8 @@ void check_dns_run(struct check_report *c)
         return;
     for (size_t i = 0, tried = 0; i < domains.count && rc >= 0; i++) {
         const char *domain = domains.names[i];
-        if (check_reach_is_listed(settings.check_ignored_hosts, domain))
+        if (check_reach_is_listed("localhost", domain) ||
+            check_reach_is_listed(settings.check_ignored_hosts, domain))
             continue;
         if (tried++ == CHECK_DOMAINS_MAX) {
             check_report_add(c, "dns.clients", CHECK_REPORT_WARN,
@@ -117,7 +125,8 @@ void check_dns_run(struct check_report *c)
         if (rc >= 0)
             rc = check_dns_edge(c, servers, domain, edge);
         if (needs_xmpp && rc >= 0)
-            rc = check_dns_xmpp(c, servers, domain, nodes.count);
+            rc = check_dns_xmpp(c, servers, domain, nodes.count,
+                                edge->n_load_balancers > 0 || !settings.names_nodes);
     }
     if (rc < 0)
         check_dns_failed(c, servers, rc);

@@ -67,6 +67,13 @@ static void endpoints_add_url(struct endpoints *e, const char *use, const char *
                          "%s: \"%s\" was not tried: it names no server", use, url);
 }
 
+/* "" if the URL names no server. */
+static const char *endpoints_host(struct endpoints *e, const char *url)
+{
+    struct url_place place;
+    return url_place_parse(span_text(url), 0, &place) ? arena_text(e->arena, place.host) : "";
+}
+
 static uint32_t endpoints_port(const struct node_config_listener *listener)
 {
     return listener->is_enabled ? listener->port : 0;
@@ -106,13 +113,20 @@ static void endpoints_of_nodes(struct endpoints *e)
     }
     for (size_t i = 0; i < topology.count; i++) {
         const char *address = topology.nodes[i].address;
+        if (e->settings.public_url[0] && address[0] &&
+            strcmp(endpoints_host(e, e->settings.public_url), address) != 0 &&
+            strcmp(endpoints_host(e, e->settings.upload_url), address) == 0)
+            check_report_add(e->report, "endpoints.upload", CHECK_REPORT_WARN,
+                             "presencectl setting set upload.url --default",
+                             "file links name the node %s, not the public URL", address);
         endpoints_add(e, "the server lists of UDS and SOAP", address,
                       endpoints_port(&node->listeners.services));
         endpoints_add(e, "service profile files", address,
                       endpoints_port(&node->listeners.profiles));
     }
     if (!web_port || e->settings.upload_max == 0 || e->settings.upload_day_max == 0 ||
-        (e->settings.public_url[0] && !e->settings.upload_url[0]))
+        ((e->settings.public_url[0] || e->settings.has_node_links) &&
+         !e->settings.upload_url[0]))
         return;
     CLEANUP(strbuf_done) struct strbuf upload = {0};
     strbuf_printf(&upload, "upload.%s", e->domains.names[0]);
@@ -191,8 +205,10 @@ static void endpoints_of_settings(struct endpoints *e)
     endpoints_begin(e, "endpoints.public_url",
                     "start the load balancer or enable listeners.public_web; if only clients "
                     "reach the URL, add its host to the setting check.ignored_hosts");
-    e->next.transport = CHECK_REPORT_TLS;
-    endpoints_add_url(e, "the public URL", e->settings.public_url, 0);
+    e->next.transport = CHECK_REPORT_PUBLIC_URL;
+    /* In a container, localhost is not the machine that publishes the port. */
+    if (strcmp(endpoints_host(e, e->settings.public_url), "localhost") != 0)
+        endpoints_add_url(e, "the public URL", e->settings.public_url, 0);
     endpoints_begin(e, "endpoints.uds", "presencectl telephony list");
     for (size_t i = 0; uds.is_remote && i < uds.count; i++)
         endpoints_add(e, "UDS of a telephony cluster", uds.hosts[i], UDS_SRV_CHECK_PORT);
@@ -259,6 +275,7 @@ static void endpoints_of_records(struct endpoints *e)
         CLEANUP(strbuf_done) struct strbuf use = {0};
         struct dns_lookup_services found = {0};
         if ((!servers[0] && check_reach_is_reserved(domain)) ||
+            check_reach_is_listed("localhost", domain) ||
             check_reach_is_listed(e->settings.check_ignored_hosts, domain))
             continue;
         const bool is_late = monoclock_ms() >= deadline_ms;

@@ -10,16 +10,24 @@
 #include "base/net/egress.h"
 #include "base/net/reach.h"
 #include "base/sys/monoclock.h"
+#include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "cluster/services/config/cluster_settings.h"
+#include "cluster/services/config/node_config.h"
+#include "cluster/services/config/public_url.h"
 #include "cluster/services/core/services_context.h"
+#include "cluster/services/edge/edge_policy.h"
+#include "cluster/services/http/http_probe.h"
+#include "replication/raft/level.h"
+#include "replication/read/read_node.h"
 #include "replication/replica.h"
 
 enum { PROBE_THREADS = 16, PROBE_TOTAL_MS = 10000, PROBE_CONNECT_MS = 3000 };
 
 struct reach_result {
     bool is_ignored, is_tried, is_reached; /* reached: at one of its addresses at least */
-    const char *fix;                       /* in place of the endpoint's */
+    bool is_resolved;
+    const char *fix; /* in place of the endpoint's */
     char problem[160];
 };
 
@@ -28,6 +36,8 @@ struct reach_batch {
     struct reach_result *results;
     struct cluster_settings settings;
     uint64_t deadline_ms;
+    const char *public_url, *identity;
+    bool has_older_nodes; /* they answer "ok" in place of the identity */
 };
 
 /* One thread's endpoints: the first, and every PROBE_THREADS-th after it. */
@@ -52,7 +62,14 @@ bool check_reach_is_listed(const char *list, const char *host)
 
 bool check_reach_is_reserved(const char *host)
 {
-    return check_reach_is_listed("example test invalid local", host);
+    return check_reach_is_listed("example test invalid", host);
+}
+
+/* Whether the host is in the domain of this node's own name, which the system resolves. */
+static bool reach_is_neighbour(const struct reach_batch *b, const char *host)
+{
+    const char *dot = strchr(b->report->services->node->host, '.');
+    return dot && check_reach_is_listed(dot + 1, host);
 }
 
 /* Why nothing more may be tried, or NULL. */
@@ -61,6 +78,29 @@ static const char *reach_obstacle(const struct reach_batch *b)
     if (atomic_cell_get(&b->report->services->check_cancel))
         return "the node is stopping";
     return monoclock_ms() >= b->deadline_ms ? "the time ran out" : egress_refusal(EGRESS_ACT);
+}
+
+static void reach_public_url(const struct reach_batch *b, const char *address,
+                             struct reach_result *r)
+{
+    CLEANUP(strbuf_done) struct strbuf url = {0};
+    strbuf_printf(&url, "%s" EDGE_POLICY_HEALTH_PATH "?" PUBLIC_URL_IDENTITY_QUERY,
+                  b->public_url);
+    const struct http_probe got = http_probe_get(url.data, address, PROBE_CONNECT_MS);
+    const struct span line = span_of(got.body, strcspn(got.body, "\n"));
+
+    if (got.status == 200 &&
+        (span_is(line, b->identity) || (b->has_older_nodes && span_is(line, "ok"))))
+        return;
+    r->fix = "enable listeners.public_web, and have DNS and the load balancer lead every path "
+             "there, with the Host header unchanged";
+    if (got.status == 0)
+        (void)snprintf(r->problem, sizeof(r->problem), "gives no HTTP response at %s: %s",
+                       address, got.error);
+    else
+        (void)snprintf(r->problem, sizeof(r->problem), "answers at %s with status %d%s",
+                       address, got.status,
+                       got.status == 200 ? ", but is not this cluster" : "");
 }
 
 static void reach_addresses(const struct reach_batch *b, const struct check_report_endpoint *e,
@@ -74,7 +114,7 @@ static void reach_addresses(const struct reach_batch *b, const struct check_repo
             r->is_tried = false;
             return;
         }
-        const int rc = e->transport == CHECK_REPORT_TLS
+        const int rc = e->transport == CHECK_REPORT_PUBLIC_URL
                            ? reach_tls(address, e->port, e->host, PROBE_CONNECT_MS)
                            : (e->transport == CHECK_REPORT_STUN ? reach_stun : reach_tcp)(
                                  address, e->port, PROBE_CONNECT_MS);
@@ -91,6 +131,8 @@ static void reach_addresses(const struct reach_batch *b, const struct check_repo
             (void)snprintf(r->problem, sizeof(r->problem), "does not answer%s%s: %s",
                            is_name ? " at " : "", is_name ? address : "",
                            rc == ERR_TLS ? "the TLS handshake failed" : uv_strerror(rc));
+        } else if (e->transport == CHECK_REPORT_PUBLIC_URL) {
+            reach_public_url(b, address, r);
         }
     }
 }
@@ -107,11 +149,13 @@ static void reach_one(const struct reach_batch *b, const struct check_report_end
     if (obstacle) {
         r->fix = egress_refusal(EGRESS_ACT) ? "presencectl cluster restore-status"
                                             : "correct the other findings, and check again";
-    } else if (!servers[0] && check_reach_is_reserved(e->host)) {
+    } else if (!servers[0] && check_reach_is_reserved(e->host) &&
+               !reach_is_neighbour(b, e->host)) {
         obstacle = "its domain is reserved";
         r->fix = CHECK_REACH_RESERVED_FIX;
     } else {
         const int rc = dns_lookup_host(servers, e->host, &found);
+        r->is_resolved = rc >= 0;
         r->is_tried = rc == ERR_NOT_FOUND;
         if (r->is_tried) {
             (void)snprintf(r->problem, sizeof(r->problem), "has no address in DNS");
@@ -147,6 +191,17 @@ static bool reach_group_is_down(const struct reach_batch *b, unsigned group)
     return group != 0;
 }
 
+/* A name that was not resolved is reported for its first port only. */
+static bool reach_is_repeated(const struct reach_batch *b, size_t at)
+{
+    const struct check_report_endpoint *all = b->report->endpoints;
+    for (size_t i = 0; !b->results[at].is_resolved && i < at; i++)
+        if (!b->results[i].is_resolved && all[i].group == all[at].group &&
+            strcmp(all[i].id, all[at].id) == 0 && strcmp(all[i].host, all[at].host) == 0)
+            return true;
+    return false;
+}
+
 void check_reach_run(struct check_report *report)
 {
     struct reach_batch b = {.report = report, .deadline_ms = monoclock_ms() + PROBE_TOTAL_MS};
@@ -155,7 +210,11 @@ void check_reach_run(struct check_report *report)
 
     if (report->endpoint_count == 0)
         return;
-    cluster_settings_get(&b.settings, replica_view(report->services->replica));
+    const struct statedb_view *view = replica_view(report->services->replica);
+    cluster_settings_get(&b.settings, view);
+    b.public_url = public_url_clean(b.settings.public_url, &report->arena);
+    b.identity = public_url_identity(view, &report->arena);
+    b.has_older_nodes = !read_node_has_level(view, LEVEL_PUBLIC_IDENTITY);
     b.results = arena_zeroed(&report->arena, report->endpoint_count * sizeof(*b.results));
     for (size_t i = 0; i < count; i++) {
         shares[i] = (struct reach_share){.batch = &b, .first = i};
@@ -170,7 +229,7 @@ void check_reach_run(struct check_report *report)
     for (size_t i = 0; i < report->endpoint_count; i++) {
         const struct check_report_endpoint *e = &report->endpoints[i];
         const struct reach_result *r = &b.results[i];
-        if (!r->is_ignored)
+        if (!r->is_ignored && !reach_is_repeated(&b, i))
             check_report_add(report, e->id,
                              !r->problem[0]                      ? CHECK_REPORT_PASS
                              : reach_group_is_down(&b, e->group) ? CHECK_REPORT_FAIL

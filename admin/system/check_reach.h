@@ -14,6 +14,6 @@ void check_reach_run(struct check_report *report);
 /* Whether the list, separated by spaces, has the host or a domain above it. Pure. */
 bool check_reach_is_listed(const char *list, const char *host);
 
-/* Whether its top-level domain is reserved (RFC 6761, RFC 6762). Only the servers of the
- * setting dns.servers are asked for such a name. Pure. */
+/* Whether its top-level domain is reserved (RFC 6761), so that the system's resolver
+ * is not expected to know it. Kubernetes and Active Directory do serve ".local". Pure. */
 bool check_reach_is_reserved(const char *host);

@@ -79,6 +79,7 @@ enum {
     LEVEL_SWITCHED_USERS = 4,  /* disabling or enabling a user changes the version */
     LEVEL_GRACE = 4,           /* deletion in two steps */
     LEVEL_COMPONENT_ROOMS = 4, /* components use the commands of federation, and upload */
+    LEVEL_PUBLIC_IDENTITY = 4, /* a node names its cluster at the public URL */
     LEVEL_WEB_PUSH = 4,
     LEVEL_WEBHOOKS = 4,
     LEVEL_IMPORTED_ROSTERS = 4, /* in the entry that creates the user */

@@ -145,6 +145,23 @@ def urls_and_call_servers_are_contacted_at_once():
 
 
 @case
+def the_public_url_must_lead_to_this_cluster():
+    n1 = site()[0]
+
+    def problem(url):
+        with setting(n1, "web.public_url", url):
+            return findings(n1, "endpoints").get("endpoints.public_url")
+
+    expect(not problem(f"https://{n1.address}:5443"))
+    expect("status 421" in problem(f"https://{n1.address}:8443"))
+    expect("port 5223" in problem(f"https://{n1.address}:5223"))
+    with contextlib.closing(Server()) as other:
+        url = f"https://{other.address}:5443"
+        other.start().ctl("setting", "set", "web.public_url", url)
+        wait_for("finding", lambda: "is not this cluster" in problem(url))
+
+
+@case
 def a_stale_srv_record_is_found():
     n1, gone = site()[0], free_address()
     records = [f"_xmpp-client._tcp.{DOMAIN}. 0 IN SRV 10 10 5222 old.{DOMAIN}.",

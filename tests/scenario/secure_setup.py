@@ -13,11 +13,12 @@ import sys
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 import manual
+import uploads
 from cases import case, expect, wait_for
 from company_machine import NodeMachine
 from company_site import Site, a_record
-from provisioning import ctl_json, web_session
-from server import ADMIN_PORT, DOMAIN, Server, make_certificate
+from provisioning import ctl_json, findings, web_session
+from server import ADMIN_PORT, DOMAIN, PASSWORD, Server, make_certificate
 from wire import signed_in
 
 NOTES = {"passwords.length", "passwords.admin_length", "passwords.name", "security.directory",
@@ -64,6 +65,38 @@ def setup_behind_nat_needs_a_listen_address():
         prints(im1, f"{setup} --listen 0.0.0.0", 0, "log in as alice")
         prints(im1, "grep admin /etc/presenced/im1.yaml", 0, "{public: true}")
         prints(im1, "ss -Hlnt", 0, "0.0.0.0:5222", "0.0.0.0:9443", "127.0.0.1:5275")
+
+
+@case
+def setup_opens_and_sets_the_public_url():
+    host = "im1.dc.example.com"
+    with new_machine(host) as (im1, setup):
+        setup += f" --domain {DOMAIN} --admin alice --public-url https://{host}"
+        prints(im1, f"{setup}/chat", 2, "--public-url must be https://HOST")
+        prints(im1, setup, 0, f"Web chat: https://{host}/chat/")
+        im1.run(f"curl -sf --cacert ca.pem --retry 30 --retry-all-errors https://{host}/readyz")
+        prints(im1, "presencectl check endpoints -o wide", 0, f"{host} port 443 answers")
+
+
+@case
+def file_links_name_a_node_only_until_there_is_a_public_url():
+    with contextlib.closing(Server()) as new:
+        make_certificate(new.pki, "n1", "/CN=n1", f"subjectAltName=DNS:{DOMAIN},IP:{new.address}")
+        new.start_blank()
+        new.ctl("setup", new.address, "--name", "n1", "--running", "--cert", new.pki / "n1.pem",
+                "--key", new.pki / "n1.key", "--domain", DOMAIN, "--admin", "alice",
+                "--password-stdin", stdin=PASSWORD.format("alice"))
+        wait_for("open ports", lambda: new.ctl("check", "ports", may_fail=True).returncode == 0)
+        expect(new.address not in new.ctl("setting", "list").stdout, "a setting names the node")
+        expect("certs.upload" not in findings(new, "certs"))
+        alice, own = signed_in(new, "alice"), f"https://{new.address}:5443"
+        expect(uploads.upload(new, alice, b"a").startswith(f"{own}/upload/"))
+        new.ctl("setting", "set", "web.public_url", "https://localhost:8")
+        expect(uploads.upload(new, alice, b"a").startswith("https://localhost:8/upload/"))
+        expect("endpoints.public_url" not in findings(new, "endpoints"))
+        new.ctl("setting", "set", "upload.url", own)
+        expect("not the public URL" in findings(new, "endpoints")["endpoints.upload"])
+        alice.leave()
 
 
 @case

@@ -2,8 +2,10 @@
 #include "cluster/services/config/public_url.h"
 
 #include "base/util/cleanup.h"
+#include "base/util/hex.h"
 #include "cluster/services/config/cluster_settings.h"
 #include "proto/http/url_place.h"
+#include "replication/read/read.h"
 
 char *public_url_clean(const char *text, struct arena *arena)
 {
@@ -28,4 +30,15 @@ const char *public_url_match(const struct statedb_view *view, struct span author
         return NULL;
     strbuf_printf(&asked, "https://%.*s", SPAN_ARG(authority));
     return strcmp(public_url_clean(asked.data, arena), url) == 0 ? url : NULL;
+}
+
+const char *public_url_identity(const struct statedb_view *view, struct arena *arena)
+{
+    READ_OWNED Store__ClusterRow *row = NULL;
+    char digits[16];
+    if (read_cluster(view, &row) != 1)
+        return "";
+    const struct span id =
+        span_of(row->cluster_id.data, MIN(row->cluster_id.len, sizeof(digits) / 2));
+    return arena_text(arena, hex_write(id, digits));
 }

@@ -18,3 +18,10 @@ char *public_url_clean(const char *text, struct arena *arena);
 /* The public URL if a request's HOST[:PORT] names it, otherwise NULL. */
 const char *public_url_match(const struct statedb_view *view, struct span authority,
                              struct arena *arena);
+
+/* `check` adds this query to the health check at the public URL. A node answers with the
+ * identity of its cluster, or with status 421 if the request does not name that URL. */
+#define PUBLIC_URL_IDENTITY_QUERY "cluster"
+
+/* The start of the cluster's random ID, in hexadecimal; "" without a cluster. */
+const char *public_url_identity(const struct statedb_view *view, struct arena *arena);

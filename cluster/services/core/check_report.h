@@ -23,7 +23,7 @@ enum check_report_transport {
     CHECK_REPORT_TCP,
     CHECK_REPORT_STUN,
     CHECK_REPORT_UDP,
-    CHECK_REPORT_TLS /* its certificate must cover the host */
+    CHECK_REPORT_PUBLIC_URL /* its certificate must cover the host, and this cluster answer */
 };
 
 /* A server that clients are given. */

@@ -10,6 +10,7 @@
 #include "base/util/hashmap.h"
 #include "base/util/mem.h"
 #include "cluster/services/config/node_config.h"
+#include "cluster/services/config/public_url.h"
 #include "cluster/services/directory/topology.h"
 #include "cluster/services/edge/edge_policy.h"
 #include "cluster/services/oauth/oauth_keys.h"
@@ -94,6 +95,15 @@ static void edge_serve_health(struct httpd_request *request)
 {
     const struct web_context *web = request->context;
     struct services_context *services = admin_server_services(web->admin);
+    if (http_msg_has_query(&request->message, PUBLIC_URL_IDENTITY_QUERY)) {
+        if (request->public_url)
+            httpd_reply_text(
+                request, 200,
+                public_url_identity(replica_view(web->replica), &request->message.arena));
+        else
+            httpd_reply_text(request, 421, "This request is not for the public URL");
+        return;
+    }
     bool is_ready = admin_health_ready(services, SPAN_NONE, NULL);
     if (is_ready && span_is(request->message.path, EDGE_POLICY_RAFT_PATH))
         is_ready = admin_health_ready(services, SPAN("raft"), NULL);
