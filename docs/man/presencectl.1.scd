@@ -49,7 +49,7 @@ verbs, _COMMAND_ *--help* a command's options, and *--help-all* every command.
 	Read a whole backup and describe it. Needs no node. A _TARGET_ is the directory, sftp:// URL
 	or s3:https:// URL of scheduled backups, of which the newest is the default. SFTP needs
 	*--host-key*, and *--private-key-file* or *--sftp-password-file*. S3 needs *--s3-access-key*
-	and *--s3-secret-key-file*, and follows the variables *https\_proxy* and *no\_proxy*.
+	and *--s3-secret-key-file*, or *--s3-credentials-path*. It follows the variables *https\_proxy* and *no\_proxy*.
 
 *cluster restore* _FILE_|_TARGET_ --passphrase-file _FILE_ [--backup _NAME_] [--isolated]
 	Create a cluster from a backup, on a new node and instead of *cluster init*. Groups return

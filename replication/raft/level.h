@@ -82,6 +82,7 @@ enum {
     LEVEL_PUBLIC_IDENTITY = 4, /* a node names its cluster at the public URL */
     LEVEL_WEB_PUSH = 4,
     LEVEL_WEBHOOKS = 4,
+    LEVEL_S3_OPTIONS = 4,       /* a credentials file, and server-side encryption */
     LEVEL_IMPORTED_ROSTERS = 4, /* in the entry that creates the user */
     LEVEL_PRECONDITIONS = 4,
     LEVEL_OWNERS_LEAVE = 4, /* unregistering from a room ends any affiliation */

@@ -22,7 +22,7 @@ static void check_next(const struct s3_reply_page *page)
     if (page->token.size > 0)
         assert(page->count == 0 && span_is(page->next, "p/a"));
     else if (!span_is_none(page->next))
-        assert(span_compare(page->next, SPAN("p/a")) > 0 && !strchr(page->next.ptr, '+'));
+        assert(span_compare(page->next, SPAN("p/a")) > 0);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)

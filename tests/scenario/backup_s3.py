@@ -209,7 +209,7 @@ def a_doubtful_listing_deletes_nothing():
         if is_catalog(request) and "continuation-token=" not in request.path:
             prefix = re.search("prefix=([^&]+)", request.path)[1].replace("%2F", "/")
             # SeaweedFS's token is a key, and this one comes before all others.
-            return page("true", f"<NextContinuationToken>{prefix}0</NextContinuationToken>")
+            return page("true", f"<NextContinuationToken>{prefix}0+</NextContinuationToken>")
         return request.forward()
 
     with relayed("doubt") as relay:
@@ -346,12 +346,100 @@ def bad_settings_are_refused():
             (good, (*key, "--s3-region", "eu:1"), "region"),
             (good, (*key, "--ca-certificate", secret), "not a PEM certificate"),
             (good, (*key, "--s3-virtual-host"), "not an address"),
+            (good, (*key, "--s3-credentials-path", secret), "not both"),
         ):
             for command in (("backupschedule", "add", "s3", "--target"), ("cluster", "verify")):
                 done = alone.ctl(
                     *command, target, "--passphrase-file", secret, *options, may_fail=True
                 )
                 expect(done.returncode in (REFUSED, USAGE) and words in done.stderr, done)
+        add = ("backupschedule", "add", "s3", "--target", good, "--passphrase-file", secret)
+        for options, words in (
+            (("--s3-credentials-path", "relative"), "absolute path"),
+            ((*key, "--s3-encryption", "rot13"), "AES256"),
+            ((*key, "--s3-kms-key", "alias/a"), "needs the encryption aws:kms"),
+            ((*key, "--s3-encryption", "aws:kms", "--s3-kms-key", "a b"), "ID, alias or ARN"),
+        ):
+            done = alone.ctl(*add, *options, may_fail=True)
+            expect(done.returncode in (REFUSED, USAGE) and words in done.stderr, done)
+        alone.ctl(*add, *key, "--enabled", "false", "--s3-encryption", "AES256")
+        os.mkfifo(alone.folder / "pipe")
+        for name, words in (
+            ("absent", "absent: No such file"),
+            ("pipe", "must be a regular file"),
+            ("secret", "it needs aws_access_key_id"),
+        ):
+            options = ("--s3-access-key", "", "--s3-credentials-path", alone.folder / name)
+            alone.ctl("backupschedule", "update", "s3", *options, "--s3-encryption", "")
+            done = alone.ctl("backupschedule", "test", "s3", may_fail=True)
+            output = done.stdout + done.stderr
+            expect(done.returncode and words in output and SECRET_KEY not in output, done)
+
+
+@case
+def temporary_credentials_are_renewed_during_a_backup():
+    """SeaweedFS issues and checks both tokens. The relay lets the first one expire early."""
+    first, second = s3().assume_role(), s3().assume_role()
+    path = file_of("credentials", json.dumps({"Credentials": first}))
+    renewed = (
+        "[default]\naws_access_key_id = {AccessKeyId}\n"
+        "aws_secret_access_key = {SecretAccessKey}\naws_session_token = {SessionToken}\n"
+    ).format_map(second)
+    contents = ["", renewed]  # a shell's redirection first empties the file
+
+    def answer(request):
+        is_late = any("partNumber=2" in line for line in relay.requests)
+        if is_late and request.headers["x-amz-security-token"] == first["SessionToken"]:
+            if contents:
+                path.write_text(contents.pop(0))
+            return error(400, "ExpiredToken")
+        return request.forward()
+
+    options = (*access()[:2], "--s3-credentials-path", path)
+    with contextlib.closing(seaweedfs.Relay(s3())) as relay:
+        relay.answer, target = answer, f"s3:{relay.url}/{BUCKET}/temporary"
+        with schedule(target, *options):
+            name = take()
+            expect(relay.statuses.count(400) == 2, relay.statuses)
+            says(node().ctl("cluster", "verify", target, *options), 0, "verified", name)
+            path.write_text(json.dumps(first))
+            fails(("backup", "run"), "answers 400 ExpiredToken", "renew the file")
+            path.write_text(json.dumps(second | {"SessionToken": ""}))
+            fails(("backup", "run"), "InvalidAccessKeyId")
+    expect(first["SessionToken"] not in node().log.read_text(), "the token was logged")
+
+
+@case
+def a_bucket_that_demands_server_side_encryption():
+    """With AWS's rules: a new object needs the header, and other requests must lack it."""
+    header, confirmed, kms_requests = "x-amz-server-side-encryption", set(), []
+
+    def answer(request):
+        query = request.path.partition("?")[2]
+        begins_object = (request.command, query) in (("PUT", ""), ("POST", "uploads="))
+        if begins_object != (header in request.headers):
+            return error(403, "AccessDenied") if begins_object else error(400, "InvalidArgument")
+        status, headers, body = request.forward()
+        if request.command == "GET" and not query and status < 300:
+            confirmed.add(headers.get(header.title()))
+        if request.headers[header] == "aws:kms":
+            kms_requests.append((request.headers[f"{header}-aws-kms-key-id"], status, body))
+            return error(400, "KMS.NotFoundException")
+        return status, headers, body
+
+    with relayed("encrypted") as relay:
+        relay.answer = answer
+        fails(("backup", "run"), "403 AccessDenied", "--s3-encryption")
+        node().ctl("backupschedule", "update", "s3", "--s3-encryption", "aes256")
+        take()
+        says(node().ctl("cluster", "verify", relay.target, *access()), 0, "verified")
+        expect(confirmed == {"AES256"}, confirmed)
+        kms = ("--s3-encryption", "aws:kms", "--s3-kms-key", "alias/backups")
+        node().ctl("backupschedule", "update", "s3", *kms)
+        fails(("backup", "run"), "KMS.NotFoundException")
+        # SeaweedFS has no key service here, but it checks the signature first.
+        key, status, body = kms_requests[0]
+        expect(key == "alias/backups" and status != 403, key, status, body)
 
 
 @case
@@ -492,6 +580,7 @@ def the_libcurl_of_debian_13_signs_correctly():
         names = (
             backups_are_incremental_expire_and_restore,
             listings_have_several_pages,
+            a_doubtful_listing_deletes_nothing,
             the_servers_own_throttle_delays_a_backup,
             every_kind_of_request_is_repeated,
             refusals_name_their_cause,

@@ -453,6 +453,17 @@ def both_states(s):
             },
         ),
         (
+            "backupschedule",
+            {
+                "name": "d",
+                "target": "s3:https://localhost:1/a",
+                "passphrase": secret,
+                "enabled": False,
+                "s3_credentials_path": "/absent/a",
+            },
+            {"s3_credentials_path": "/absent/b", "s3_encryption": "aws:kms", "s3_kms_key": "b"},
+        ),
+        (
             "syslog",
             {},
             {

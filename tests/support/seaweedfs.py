@@ -4,7 +4,7 @@
 Debian has no package of it, so micromamba installs it from conda-forge into build/tests.
 """
 
-import fcntl
+import base64
 import http.client
 import http.server
 import json
@@ -16,9 +16,11 @@ import tempfile
 import threading
 import urllib.parse
 from pathlib import Path
+from xml.etree import ElementTree
 
-from cases import Skip, expect, wait_for
-from server import ROOT, free_address, make_authority, make_certificate
+import conda
+from cases import expect, wait_for
+from server import free_address, make_authority, make_certificate
 
 VERSION = "4.18"
 ACCESS_KEY, READER_KEY, SECRET_KEY = "AKIAWRITER", "AKIAREADER", "s3cr3t/key+with=signs"
@@ -27,24 +29,7 @@ ACCESS_KEY, READER_KEY, SECRET_KEY = "AKIAWRITER", "AKIAREADER", "s3cr3t/key+wit
 PORTS = range(first := 10000 + 5 * (os.getpid() % 2000), first + 5)
 HTTP_PORT, HTTPS_PORT, FILER_PORT, MASTER_PORT, VOLUME_PORT = PORTS
 DOMAIN = "s3.test"  # buckets are also its subdomains
-
-
-def program():
-    folder = ROOT / f"build/tests/seaweedfs-{VERSION}"
-    folder.parent.mkdir(parents=True, exist_ok=True)
-    with open(f"{folder}.lock", "wb") as lock:
-        fcntl.flock(lock, fcntl.LOCK_EX)
-        if not (folder / "bin/weed").exists():
-            if not shutil.which("micromamba"):
-                raise Skip(
-                    f"needs SeaweedFS {VERSION}: install micromamba, which gets it from "
-                    f"conda-forge, or put the program weed into {folder}/bin"
-                )
-            command = ["micromamba", "create", "-y", "-p", folder, "--override-channels"]
-            command += ["-c", "conda-forge", f"seaweedfs={VERSION}"]
-            done = subprocess.run(command, capture_output=True, text=True, check=False)
-            expect(done.returncode == 0, *command, done.stdout[-2000:], done.stderr[-2000:])
-    return folder / "bin/weed"
+ADMIN_KEY, ROLE = "AKIAADMIN", "arn:aws:iam::role/backup"
 
 
 def identity(key, *actions):
@@ -52,11 +37,25 @@ def identity(key, *actions):
     return {"name": key, "credentials": credentials, "actions": actions}
 
 
+def iam_config() -> str:
+    """A token service with one role, which may do everything in S3."""
+
+    def allow(**statement: object) -> dict[str, object]:
+        return {"Version": "2012-10-17", "Statement": [{"Effect": "Allow", **statement}]}
+
+    key = base64.b64encode(os.urandom(32)).decode()
+    sts = {"issuer": "test", "signingKey": key, "tokenDuration": "1h", "maxSessionLength": "1h"}
+    trust = allow(Principal="*", Action=["sts:AssumeRole"])
+    role = {"roleName": "backup", "roleArn": ROLE, "attachedPolicies": ["s3"], "trustPolicy": trust}
+    policy = {"name": "s3", "document": allow(Action=["s3:*"], Resource=["*"])}
+    return json.dumps({"sts": sts, "roles": [role], "policies": [policy]})
+
+
 class SeaweedFs:
     """Tests reach its files through the filer, which needs no key. A path is BUCKET/KEY."""
 
     def __init__(self):
-        self.weed, self.address = program(), free_address()
+        self.weed, self.address = conda.program("seaweedfs", VERSION, "bin/weed"), free_address()
         self.folder = Path(tempfile.mkdtemp(prefix="presenced-seaweedfs-"))
         self.ca = self.folder / "ca.pem"
         make_authority(self.folder)
@@ -64,7 +63,9 @@ class SeaweedFs:
         keys = [
             identity(ACCESS_KEY, "Read", "Write", "List"),
             identity(READER_KEY, "Read", "List"),
+            identity(ADMIN_KEY, "Admin"),
         ]
+        (self.folder / "iam.json").write_text(iam_config())
         (self.folder / "s3.json").write_text(json.dumps({"identities": keys}))
         options = {
             "ip": self.address,
@@ -81,6 +82,7 @@ class SeaweedFs:
             "filer.localSocket": self.folder / "filer.sock",
             "s3": "true",
             "s3.config": self.folder / "s3.json",
+            "s3.iam.config": self.folder / "iam.json",
             "s3.port.https": HTTPS_PORT,
             "s3.port.iceberg": 0,
             "s3.cert.file": self.folder / "s3.pem",
@@ -92,7 +94,7 @@ class SeaweedFs:
             self.process = subprocess.Popen(
                 [self.weed, "server", *(f"-{name}={value}" for name, value in options.items())],
                 cwd=self.folder,
-                env={"HOME": str(self.folder)},
+                env={"HOME": str(self.folder), "WEED_S3_SSE_KEY": "for server-side encryption"},
                 stdin=subprocess.DEVNULL,
                 stdout=log,
                 stderr=log,
@@ -118,6 +120,16 @@ class SeaweedFs:
             timeout=60,
             check=True,
         ).stdout
+
+    def assume_role(self) -> dict[str, str]:
+        """New temporary credentials, with the keys of AWS's JSON."""
+        form = f"Action=AssumeRole&Version=2011-06-15&RoleSessionName=test&RoleArn={ROLE}"
+        command = ["curl", "-sS", "--noproxy", "*", "--aws-sigv4", "aws:amz:us-east-1:sts"]
+        command += ["--user", f"{ADMIN_KEY}:{SECRET_KEY}", "--data", form]
+        reply = subprocess.check_output([*command, f"http://{self.address}:{HTTP_PORT}/"])
+        values = ElementTree.fromstring(reply).findall(".//{*}Credentials/*")
+        expect(values, reply)
+        return {value.tag.rpartition("}")[2]: value.text for value in values}
 
     def filer(self, method, path, body=None, query=""):
         connection = http.client.HTTPConnection(self.address, FILER_PORT, timeout=60)

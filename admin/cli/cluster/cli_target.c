@@ -119,6 +119,8 @@ static int target_connect(struct cli_target *t)
     config->private_key = t->private_key.data;
     config->access_key = cli_command_text(command, "s3-access-key");
     config->secret_key = target_first_line(&t->secret_key);
+    config->credentials_path = cli_command_text(command, "s3-credentials-path");
+    config->encryption = config->kms_key = "";
     config->region = cli_command_text(command, "s3-region");
     config->is_virtual_host = cli_command_flag(command, "s3-virtual-host") != NULL;
     config->ca = t->ca.data;

@@ -16,6 +16,9 @@
         {.name = "sftp-password-file", .value = "FILE", .help = "SFTP: the user's password."}, \
         {.name = "s3-access-key", .value = "ID", .help = "S3: the access key's ID."},          \
         {.name = "s3-secret-key-file", .value = "FILE", .help = "S3: its secret key."},        \
+        {.name = "s3-credentials-path",                                                        \
+         .value = "FILE",                                                                      \
+         .help = "S3: in place of the keys, a credentials file."},                             \
         {.name = "s3-region",                                                                  \
          .value = "NAME",                                                                      \
          .help = "S3: the region; by default us-east-1."},                                     \

@@ -49,6 +49,13 @@ static bool rules_check_target(struct object_edit *edit, const Admin__BackupSche
         return object_value_fail(&edit->error, RPC_STATUS_FAILED_PRECONDITION,
                                  "finish the upgrade",
                                  "an S3 target needs release 0.4.0 or later on every node");
+    if ((s->s3_credentials_path[0] || s->s3_encryption[0]) &&
+        !read_node_has_level(edit->view, LEVEL_S3_OPTIONS))
+        return object_value_fail(
+            &edit->error, RPC_STATUS_FAILED_PRECONDITION, "finish the upgrade",
+            "s3_credentials_path and s3_encryption need release 0.5.0 or later on every node");
+    if (s->s3_credentials_path[0] && s->s3_credentials_path[0] != '/')
+        return INVALID(edit, NULL, "s3_credentials_path must be an absolute path on the nodes");
     if (location.kind == TARGET_SFTP && !s->sftp_password[0] && !s->private_key[0])
         return INVALID(edit, NULL, "an SFTP target needs sftp_password or private_key");
     if (s->private_key[0] && !strstr(s->private_key, "PRIVATE KEY-----"))

@@ -14,9 +14,12 @@
 #include "base/util/err.h"
 #include "base/util/hex.h"
 #include "base/util/mem.h"
+#include "base/util/utc_time.h"
 #include "base/util/utf8.h"
 #include "cluster/services/http/http_options.h"
+#include "cluster/services/repository/s3_credentials.h"
 #include "cluster/services/repository/s3_reply.h"
+#include "cluster/services/repository/s3_signature.h"
 
 #define S3_CONN_REGION "us-east-1" /* what servers without regions expect */
 
@@ -35,6 +38,8 @@ enum {
 struct s3_conn {
     CURL *easy;
     bool has_answered;
+    struct s3_credentials from_file;
+    bool may_await_renewal; /* the server has accepted credentials from the file */
     /* Of the latest attempt. */
     struct arena arena;
     struct strbuf body;
@@ -59,6 +64,7 @@ void s3_conn_free(struct s3_conn *c)
     curl_global_cleanup();
     arena_done(&c->arena);
     strbuf_done(&c->body);
+    explicit_bzero(&c->from_file, sizeof(c->from_file));
     free(c);
 }
 
@@ -95,18 +101,22 @@ static size_t s3_conn_on_data(const char *bytes, size_t one, size_t size, void *
     return size;
 }
 
-static void s3_conn_set_url(CURL *easy, const struct target *t, const struct s3_conn_request *r)
+static void s3_conn_set_url(CURL *easy, const struct target *t, const struct s3_conn_request *r,
+                            struct strbuf *ret_host, struct strbuf *ret_path)
 {
     CLEANUP(strbuf_done) struct strbuf url = {0};
     const struct target_location *l = &t->location;
-    const bool is_virtual = t->config.is_virtual_host;
-    strbuf_add_text(&url, l->is_plain_http ? "http://" : "https://");
-    if (is_virtual)
-        strbuf_printf(&url, "%.*s.%.*s", SPAN_ARG(l->bucket), SPAN_ARG(l->server));
+    const struct span default_port = span_text(l->is_plain_http ? ":80" : ":443");
+    const size_t omitted = span_has_suffix(l->server, default_port) ? default_port.size : 0;
+    if (t->config.is_virtual_host)
+        strbuf_printf(ret_host, "%.*s.", SPAN_ARG(l->bucket));
     else
-        strbuf_printf(&url, "%.*s/%.*s", SPAN_ARG(l->server), SPAN_ARG(l->bucket));
-    if (r->key || is_virtual)
-        strbuf_printf(&url, "/%s", r->key ? r->key : "");
+        strbuf_printf(ret_path, "/%.*s", SPAN_ARG(l->bucket));
+    strbuf_add(ret_host, span_first(l->server, l->server.size - omitted));
+    if (r->key || t->config.is_virtual_host)
+        strbuf_printf(ret_path, "/%s", r->key ? r->key : "");
+    strbuf_printf(&url, "http%s://%s%s", l->is_plain_http ? "" : "s", ret_host->data,
+                  ret_path->data);
     if (r->query)
         strbuf_printf(&url, "?%s", r->query);
     (void)curl_easy_setopt(easy, CURLOPT_URL, url.data);
@@ -121,31 +131,62 @@ static struct span s3_conn_digest(const char *name, struct span body,
     return span_of(ret_digest, ok ? size : 0);
 }
 
-/* No name here may begin another, and none of libcurl's own may be removed. */
-static struct curl_slist *s3_conn_headers(const struct s3_conn_request *r)
+static struct curl_slist *s3_conn_signed_headers(const struct s3_signature_request *request)
 {
-    CLEANUP(strbuf_done) struct strbuf sha256 = {0}, md5 = {0};
+    CLEANUP(strbuf_wipe) struct strbuf line = {0};
+    strbuf_add_text(&line, "Authorization: ");
+    s3_signature_add(&line, request);
+    struct curl_slist *list = curl_slist_append(NULL, line.data);
+    for (size_t i = 0; i < request->header_count; i++) {
+        strbuf_clear(&line);
+        strbuf_printf(&line, "%s: %s", request->headers[i].name, request->headers[i].value);
+        if (request->headers[i].value[0])
+            list = curl_slist_append(list, line.data);
+    }
+    return list;
+}
+
+/* Sets the URL, and returns the headers. */
+static struct curl_slist *s3_conn_prepare(struct s3_conn *c, const struct target *t,
+                                          const struct s3_conn_request *r)
+{
+    CLEANUP(strbuf_done) struct strbuf host = {0}, path = {0}, md5 = {0};
+    const struct target_config *config = &t->config;
+    const bool has_file = config->credentials_path[0], has_body = !span_is_none(r->body);
     uint8_t digest[EVP_MAX_MD_SIZE];
-    char digits[2 * EVP_MAX_MD_SIZE];
-    strbuf_add_text(&sha256, "x-amz-content-sha256: ");
-    strbuf_add(&sha256, hex_write(s3_conn_digest("SHA256", r->body, digest), digits));
-    struct curl_slist *headers = curl_slist_append(NULL, sha256.data);
-    if (r->is_new)
-        headers = curl_slist_append(headers, "If-None-Match: *");
-    if (span_is_none(r->body))
-        return headers;
-    const struct span sum = s3_conn_digest("MD5", r->body, digest);
-    strbuf_add_text(&md5, "Content-MD5: "); /* a bucket with Object Lock requires it */
-    base64_encode(&md5, sum);
-    if (sum.size > 0)
-        headers = curl_slist_append(headers, md5.data);
-    return curl_slist_append(headers, "Content-Type: application/octet-stream");
+    char sha256[2 * EVP_MAX_MD_SIZE] = "", now[UTC_TIME_SIZE];
+    s3_conn_set_url(c->easy, t, r, &host, &path);
+    (void)hex_write(s3_conn_digest("SHA256", r->body, digest), sha256);
+    if (has_body)
+        base64_encode(&md5, s3_conn_digest("MD5", r->body, digest));
+    const struct s3_signature_header headers[] = {
+        {"content-md5", strbuf_span(&md5).ptr}, /* a bucket with Object Lock requires it */
+        {"content-type", has_body ? "application/octet-stream" : ""},
+        {"host", host.data},
+        {"if-none-match", r->is_new ? "*" : ""},
+        {"x-amz-content-sha256", sha256},
+        {"x-amz-date", utc_time_format_s(time(NULL), UTC_TIME_BASIC, now)},
+        {"x-amz-security-token", c->from_file.token},
+        {"x-amz-server-side-encryption", r->begins_object ? config->encryption : ""},
+        {"x-amz-server-side-encryption-aws-kms-key-id",
+         r->begins_object ? config->kms_key : ""},
+    };
+    return s3_conn_signed_headers(&(struct s3_signature_request){
+        .method = r->method,
+        .path = path.data,
+        .query = r->query ? r->query : "",
+        .headers = headers,
+        .header_count = COUNT_OF(headers),
+        .time = now,
+        .body_hash = sha256,
+        .region = config->region[0] ? config->region : S3_CONN_REGION,
+        .access_key = has_file ? c->from_file.access_key : config->access_key,
+        .secret_key = has_file ? c->from_file.secret_key : config->secret_key});
 }
 
 static void s3_conn_set_options(struct s3_conn *c, struct target *t,
                                 const struct s3_conn_request *r)
 {
-    CLEANUP(strbuf_done) struct strbuf scope = {0};
     const struct target_config *config = &t->config;
     CURL *easy = c->easy;
     curl_easy_reset(easy); /* keeps the connection */
@@ -155,11 +196,6 @@ static void s3_conn_set_options(struct s3_conn *c, struct target *t,
                                             .keeps_connection = true});
     if (!config->uses_proxy_variables)
         http_options_set_proxy(easy, config->proxy);
-    s3_conn_set_url(easy, t, r);
-    strbuf_printf(&scope, "aws:amz:%s:s3", config->region[0] ? config->region : S3_CONN_REGION);
-    (void)curl_easy_setopt(easy, CURLOPT_AWS_SIGV4, scope.data);
-    (void)curl_easy_setopt(easy, CURLOPT_USERNAME, config->access_key);
-    (void)curl_easy_setopt(easy, CURLOPT_PASSWORD, config->secret_key);
     (void)curl_easy_setopt(easy, CURLOPT_USERAGENT, "presenced");
     (void)curl_easy_setopt(easy, CURLOPT_CUSTOMREQUEST, r->method);
     (void)curl_easy_setopt(easy, CURLOPT_RANGE, r->range);
@@ -190,11 +226,11 @@ static bool s3_conn_attempt(struct s3_conn *c, struct target *t,
                             const struct s3_conn_request *r, bool is_patient,
                             struct s3_conn_response *response)
 {
-    struct curl_slist *headers = s3_conn_headers(r);
     long status = 0;
     arena_reset(&c->arena);
     strbuf_clear(&c->body);
     s3_conn_set_options(c, t, r);
+    struct curl_slist *headers = s3_conn_prepare(c, t, r);
     (void)curl_easy_setopt(c->easy, CURLOPT_HTTPHEADER, headers);
     (void)curl_easy_setopt(c->easy, CURLOPT_LOW_SPEED_TIME,
                            (long)(is_patient ? S3_CONN_STALL_S : S3_CONN_SILENCE_S));
@@ -207,6 +243,7 @@ static bool s3_conn_attempt(struct s3_conn *c, struct target *t,
     c->has_answered = c->has_answered || c->result == CURLE_OK;
     /* CompleteMultipartUpload can fail after it has sent the status 200. */
     const bool is_good = status / 100 == 2, may_fail = strcmp(r->method, "POST") == 0;
+    c->may_await_renewal = c->may_await_renewal || (is_good && c->from_file.token[0]);
     c->refusal =
         s3_reply_error(is_good && !may_fail ? SPAN("") : strbuf_span(&c->body), &c->arena);
     *response = (struct s3_conn_response){.status = (int)status,
@@ -236,6 +273,8 @@ static bool s3_conn_is_transient(const struct s3_conn *c,
     if (c->result != CURLE_OK)
         return c->has_answered && c->result != CURLE_ABORTED_BY_CALLBACK &&
                c->result != CURLE_WRITE_ERROR && c->result != CURLE_PEER_FAILED_VERIFICATION;
+    if (strcmp(response->code, "ExpiredToken") == 0)
+        return c->may_await_renewal;
     for (size_t i = 0; i < COUNT_OF(codes); i++)
         if (strcmp(response->code, codes[i]) == 0)
             return true;
@@ -264,9 +303,11 @@ static const char *s3_conn_hint(const struct s3_conn_response *response)
     static const struct {
         const char *code, *hint;
     } hints[] = {
-        {"InvalidAccessKeyId", "check --s3-access-key"},
+        {"InvalidAccessKeyId", "check --s3-access-key, or the credentials file"},
+        {"ExpiredToken", "renew the file that --s3-credentials-path names"},
         {"SignatureDoesNotMatch", "check the secret key and --s3-region"},
-        {"AccessDenied", "the key must be allowed to list, read, write and delete there"},
+        {"AccessDenied", "the key must be allowed to list, read, write and delete there; "
+                         "the bucket's policy may also require --s3-encryption"},
         {"AuthorizationHeaderMalformed", "give the bucket's region with --s3-region"},
         {"PermanentRedirect", "name the endpoint of the bucket's region in the target"},
         {"RequestTimeTooSkewed", "correct the clock of this machine or of the server"},
@@ -294,7 +335,7 @@ static int s3_conn_fail_response(const struct s3_conn *c, struct target *t,
     if (!s3_conn_is_full(response))
         return s3_conn_fail(
             t, r, r->key && strcmp(e->code, "NoSuchKey") == 0 ? ERR_NOT_FOUND : ERR_STORAGE,
-            is_busy ? NULL : s3_conn_hint(response), why.data);
+            is_busy && !e->code[0] ? NULL : s3_conn_hint(response), why.data);
     (void)s3_conn_fail(t, r, ERR_NO_SPACE, NULL, why.data);
     return target_fail(t, ERR_NO_SPACE, "free up space there, or keep fewer backups",
                        "the target is full: %s", t->error);
@@ -312,14 +353,27 @@ static uint64_t s3_conn_delay_ms(const struct s3_conn *c, unsigned failures)
     return MAX(ms - random % (ms / 2), asked_ms);
 }
 
+static int s3_conn_read_credentials(struct s3_conn *c, struct target *t)
+{
+    const char *path = t->config.credentials_path;
+    const char *problem = path[0] ? s3_credentials_read(path, &c->from_file) : NULL;
+    if (!problem || c->from_file.access_key[0])
+        return 0;
+    return target_fail(t, ERR_STORAGE, NULL, "cannot use the S3 credentials file %s: %s", path,
+                       problem);
+}
+
 int s3_conn_send(struct s3_conn *c, struct target *t, const struct s3_conn_request *request,
                  struct s3_conn_response *ret_response)
 {
     const bool is_delete = strcmp(request->method, "DELETE") == 0;
     uint64_t deadline_ms = 0;
-    for (unsigned failures = 0;
-         !s3_conn_attempt(c, t, request, failures > 0 && !is_delete, ret_response);
-         failures++) {
+    *ret_response = (struct s3_conn_response){.code = ""};
+    for (unsigned failures = 0;; failures++) {
+        if (s3_conn_read_credentials(c, t) < 0)
+            return ERR_STORAGE;
+        if (s3_conn_attempt(c, t, request, failures > 0 && !is_delete, ret_response))
+            return 0;
         const uint64_t next_ms = monoclock_ms() + s3_conn_delay_ms(c, failures);
         const bool was_dropped = c->result == CURLE_GOT_NOTHING ||
                                  c->result == CURLE_RECV_ERROR || c->result == CURLE_SEND_ERROR;
@@ -334,5 +388,4 @@ int s3_conn_send(struct s3_conn *c, struct target *t, const struct s3_conn_reque
         while (monoclock_ms() < next_ms && !s3_conn_is_cancelled(t))
             uv_sleep(S3_CONN_POLL_MS);
     }
-    return 0;
 }

@@ -6,8 +6,8 @@
  * server throttles, fails or drops the connection, or if a server that has answered before
  * cannot be reached. So it must be safe to repeat.
  *
- * libcurl computes the signature (AWS Signature Version 4). Before 8.10 it signs the URL and
- * the headers as they are written, hence the rules in s3_conn_request.
+ * A credentials file is read before each attempt. While it is unusable, as during its renewal,
+ * the credentials that were last read stay in use.
  *
  * Errors are those of target.h. Threads: any, one at a time. A request blocks, and polls the
  * target's is_cancelled each second. */
@@ -23,11 +23,12 @@ struct s3_conn; /* opaque */
 struct s3_conn_request {
     const char *verb, *path; /* for the error "cannot VERB TARGET/PATH" */
     const char *method;
-    const char *key;   /* only the characters of target.h; NULL: the bucket */
-    const char *query; /* sorted by name, each with '=', percent-encoded; may be NULL */
-    const char *range; /* "FIRST-LAST"; may be NULL */
-    struct span body;  /* SPAN_NONE: none */
-    bool is_new;       /* the server is asked not to replace an object */
+    const char *key;    /* only the characters of target.h; NULL: the bucket */
+    const char *query;  /* sorted by name, each with '=', percent-encoded; may be NULL */
+    const char *range;  /* "FIRST-LAST"; may be NULL */
+    struct span body;   /* SPAN_NONE: none */
+    bool is_new;        /* the server is asked not to replace an object */
+    bool begins_object; /* only such a request may ask for server-side encryption */
 };
 
 /* Borrowed until the next request. */

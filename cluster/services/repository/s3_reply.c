@@ -44,16 +44,12 @@ static struct s3_reply_page reply_page(const struct xml_node *root, struct arena
     return (struct s3_reply_page){.entries = arena_zeroed(arena, size)};
 }
 
-/* Continuation tokens are avoided, because libcurl 8.14 to 8.18 signs a '+' in a query
- * wrongly. For the same reason this skips the keys that continue with a '+', none of which is a
- * repository's. After a common prefix it skips the keys that have it. */
+/* Where the next page starts. After a common prefix it skips the keys that have it. */
 static struct span reply_after(struct span last, struct arena *arena)
 {
     CLEANUP(strbuf_done) struct strbuf after = {0};
-    strbuf_add(&after, span_first(last, span_index(last, '+')));
-    if (after.size < last.size)
-        strbuf_add_byte(&after, ',');
-    else if (last.size > 0 && last.ptr[last.size - 1] == '/')
+    strbuf_add(&after, last);
+    if (last.size > 0 && last.ptr[last.size - 1] == '/')
         strbuf_add_text(&after, LAST_CHARACTER);
     return span_text(arena_text(arena, strbuf_span(&after)));
 }

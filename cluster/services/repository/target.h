@@ -48,6 +48,8 @@ struct target_config {
     size_t host_key_count;
     /* For S3. */
     const char *access_key, *secret_key, *region;
+    const char *credentials_path;      /* in place of the keys (s3_credentials.h) */
+    const char *encryption, *kms_key;  /* server-side; empty: the bucket's default */
     const char *ca;                    /* PEM; empty: the system's CAs */
     bool is_virtual_host;              /* the bucket is in the host name, not in the path */
     const Admin__OutboundProxy *proxy; /* NULL: none */

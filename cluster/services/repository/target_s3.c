@@ -14,7 +14,7 @@ enum {
     S3_PART_SIZE = S3_CONN_BODY_MAX,
     S3_PARTS_MAX = 10000, /* S3's own limit */
     S3_PAGES_MAX = 10000, /* of one listing; a page has up to 1,000 entries */
-    S3_REGION_MAX = 64,   /* libcurl's own limit */
+    S3_REGION_MAX = 64,
 };
 
 /* One call of target_ops. */
@@ -34,8 +34,14 @@ const char *target_s3_check(const struct target_config *config,
                             const struct target_location *location)
 {
     const char *first = location->server.ptr;
-    if (!config->access_key[0] || !config->secret_key[0])
-        return "an S3 target needs an access key and a secret key";
+    if (config->credentials_path[0] && config->access_key[0])
+        return "an S3 target takes an access key or a credentials file, not both";
+    if (!config->credentials_path[0] && (!config->access_key[0] || !config->secret_key[0]))
+        return "an S3 target needs an access key and a secret key, or a credentials file";
+    if (config->kms_key[0] && !span_has_prefix(span_text(config->encryption), SPAN("aws:kms")))
+        return "a KMS key needs the encryption aws:kms or aws:kms:dsse";
+    if (config->kms_key[strspn(config->kms_key, TARGET_ALPHANUMERIC "-_:/.")])
+        return "the KMS key must be a key's ID, alias or ARN";
     for (const char *c = config->access_key; *c; c++)
         if (*c <= ' ' || *c > '~' || *c == ',' || *c == '/')
             return "the access key must be ASCII without spaces, commas or slashes";
@@ -100,6 +106,7 @@ static int s3_send(struct s3_call *c, const char *method, struct span body)
         rc = s3_conn_send(t->state, t, &c->request, &c->response);
     }
     strbuf_clear(&c->query);
+    c->request.begins_object = false;
     return rc;
 }
 
@@ -123,6 +130,7 @@ static int s3_fail_protocol(struct s3_call *c)
 static int s3_create(struct s3_call *c, const char *method, struct span body)
 {
     c->request.is_new = true;
+    c->request.begins_object = c->offset == 0;
     const int rc = s3_send(c, method, body);
     const bool is_done =
         c->response.status == 412 || strcmp(c->response.code, "NoSuchUpload") == 0;
@@ -134,6 +142,7 @@ static int s3_begin_upload(struct s3_call *c)
 {
     CLEANUP(arena_done) struct arena arena = {0};
     s3_add_parameter(c, "uploads", SPAN(""));
+    c->request.begins_object = true;
     const int rc = s3_send(c, "POST", SPAN(""));
     if (rc < 0)
         return rc;

@@ -7,7 +7,7 @@ export type Text = keyof typeof ko;
 
 const korean: Record<string, string | undefined> = ko;
 const ACRONYMS =
-  /\b(acl|axl|ca|cti|dn|dnd|ha|https|id|ils|im|ldap|oidc|s3|saml|sip|sso|tls|uc|uds|uri|url|uuid|xmpp)(?=s?\b)/g;
+  /\b(acl|axl|ca|cti|dn|dnd|ha|https|id|ils|im|kms|ldap|oidc|s3|saml|sip|sso|tls|uc|uds|uri|url|uuid|xmpp)(?=s?\b)/g;
 /** The durations whose names would be unclear without their unit. */
 const DURATION_NAMES = new Map(
   Object.entries({

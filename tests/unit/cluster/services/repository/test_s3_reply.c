@@ -30,7 +30,7 @@ static void listings(void **unused)
          "p/b=1 p/a/=0 ", "p/b"},
         {"ends with a folder", "", PAGE("true", OBJECT("p/a", "1") FOLDER("p/b/")),
          "p/a=1 p/b/=0 ", "p/b/" LAST},
-        {"ends with a plus", "", PAGE("true", OBJECT("p/a+b", "1")), "p/a+b=1 ", "p/a,"},
+        {"ends with a plus", "", PAGE("true", OBJECT("p/a+b", "1")), "p/a+b=1 ", "p/a+b"},
         {"repeats the last folder", "p/b/" LAST, PAGE("false", FOLDER("p/b/") FOLDER("p/c/")),
          "p/c/=0 ", NULL},
         {"does not advance", "p/b", PAGE("true", OBJECT("p/a", "1")), NULL, NULL},
