@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
 """The public URL without a browser: its routes, the URLs that it hands out, clients' addresses,
-the health check and `check`; directly, and through HAProxy."""
+the health check and `check`; directly, and through HAProxy and nginx."""
 
 import contextlib
 import functools
@@ -28,7 +28,7 @@ from provisioning import ctl_json, findings, get_xml, login_of, web_session
 from public_site import CHAT, LOGIN, PublicSite
 from server import DOMAIN, PASSWORD, free_address
 from webwire import WebWire
-from wire import show
+from wire import Wire, show
 
 LIMIT = 8  # connections of one address
 BOB = ("PLAIN", f"\0bob\0{PASSWORD.format('bob')}")
@@ -275,6 +275,41 @@ def addresses_with_tls_termination():
         expect_logged(seen, "login refused")
     both = s.n1.ctl("edge", "update", "--forwarded-for", may_fail=True)
     expect(both.returncode == 1 and "forge" in both.stderr, both.stderr)
+
+
+@case
+def nginx_passes_each_kind_of_client_to_the_node_that_is_not_drained():
+    s = balanced("nginx")
+    kinds = (WebWire, BoshWire, Wire, functools.partial(Wire, is_direct=True))
+
+    def session_of(kind, source):
+        server = public(source)
+        if kind in kinds[2:]:
+            server.connect = lambda port, limit_s: socket.create_connection(
+                (CHAT, port), limit_s, (source, 0)
+            )
+        wire = kind(server)
+        wire.login("bob")
+        wire.bind(source)
+
+        def listed():
+            sessions = ctl_json(s.n2, "session", "list", "bob").get("sessions", [])
+            return [one for one in sessions if one["resource"] == source]
+
+        [session] = wait_for("the session", listed, 60)
+        wire.leave()
+        return session
+
+    s.n1.ctl("node", "drain", "n1")
+    try:
+        wait_for("503", lambda: fetch(f"https://{s.n1.address}:{s.port}/readyz")[0] == 503, 60)
+        for kind in kinds * 3:
+            session = session_of(kind, source := free_address())
+            expect(session["node"] == "n2" and session["address"].startswith(source), session)
+    finally:
+        for node in (s.n1, s.t1):
+            node.ctl("setting", "set", "failover.refuse_connections", "false")
+        s.n1.ctl("node", "fallback", "n1")
 
 
 @case

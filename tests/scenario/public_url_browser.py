@@ -105,8 +105,23 @@ def drain(s):
     drained.ctl("node", "drain", drained.name)
     wait_for("the move", lambda: web_sessions(other) and not web_sessions(drained), 60)
     drained.ctl("node", "fallback", drained.name)
-    server = f"central_{s.mode}/im{drained.name[1:]}"
-    wait_for(server, lambda: f"{server} is UP" in s.balancer.log.read_text(), 60)
+    if s.mode:  # nginx has no health checks
+        server = f"central_{s.mode}/im{drained.name[1:]}"
+        wait_for(server, lambda: f"{server} is UP" in s.balancer.log.read_text(), 60)
+
+
+def share_large_files(s, page):
+    """nginx's default limit is 1 MiB, and the example's is 50 MiB."""
+    s.n1.ctl("setting", "set", "upload.max", "60MiB")
+    s.settle()
+    s.n1.add_users("carol")
+    chat.open_chat(page, f"carol@{DOMAIN}")
+    for name, size in (("large.txt", 3 << 20), ("huge.txt", 51 << 20)):
+        (s.n1.folder / name).write_text("x" * size)
+    chat.send_file(page, s.n1.folder / "large.txt")
+    expect(chat.download(page, "large.txt") == "x" * (3 << 20), "another file")
+    chat.send_file(page, s.n1.folder / "huge.txt")
+    page.see("main", "The file is too large.")
 
 
 def share_a_file_and_fail_over(s, page, address):
@@ -154,6 +169,8 @@ def with_only_port_443(variant, is_centralized, has_drain=False):
             page.see(chat.READY, "")
             if has_drain:
                 drain(s)
+            if variant == "nginx":
+                share_large_files(s, page)
             share_a_file_and_fail_over(s, page, address)
             expected = {CHAT, "idp.test", *([LOGIN] if is_centralized else [])}
             expect(set(page.hosts()) == expected, page.hosts())
@@ -169,6 +186,11 @@ def single_sign_on_a_file_and_a_failover_with_only_port_443():
 @case
 def the_same_with_tls_termination_a_drain_and_no_telephony_cluster():
     with_only_port_443("termination", is_centralized=False, has_drain=True)
+
+
+@case
+def the_same_behind_nginx_with_large_files():
+    with_only_port_443("nginx", is_centralized=True, has_drain=True)
 
 
 @case

@@ -28,20 +28,23 @@ def write_example(name, values, folder):
 
 
 class Haproxy:
+    command = ("haproxy", "-db", "-f")
+
     def __init__(self, config_file, address, port, network=None):
         self.network = network
         place = network.inside(address) if network else []
-        program = shutil.which("haproxy") or shutil.which("haproxy", path="/usr/sbin")
-        expect(program, "no HAProxy: run ./deploy/packages test")
+        name, *options = self.command
+        program = shutil.which(name) or shutil.which(name, path="/usr/sbin")
+        expect(program, f"no {name}: run ./deploy/packages test")
         self.log = config_file.with_suffix(".log")
         with open(self.log, "w") as log:
             self.process = subprocess.Popen(
-                [*place, program, "-db", "-f", config_file], stdout=log, stderr=log
+                [*place, program, *options, config_file], stdout=log, stderr=log
             )
-        wait_for("HAProxy", lambda: self.listens(address, port), 60)
+        wait_for(name, lambda: self.listens(address, port), 60)
 
     def listens(self, address, port):
-        expect(self.process.poll() is None, "HAProxy ended:", self.log.read_text())
+        expect(self.process.poll() is None, self.command[0], "ended:", self.log.read_text())
         with self.network.among_clients() if self.network else contextlib.nullcontext():
             probe = socket.socket()
         with probe:

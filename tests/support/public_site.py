@@ -1,12 +1,15 @@
 # SPDX-License-Identifier: Apache-2.0
 """A central and a telephony cluster with public URLs, behind both variants of
-deploy/examples/haproxy-public-url.cfg with only its example values replaced."""
+deploy/examples/haproxy-public-url.cfg or behind nginx-public-url.conf, with only their example
+values replaced."""
 
 import contextlib
+import re
 
 import tokens
 from cases import wait_for
 from haproxy import Haproxy, make_bundle, write_example
+from nginx import Nginx, private_paths
 from provisioning import Telephony, add_app_user, login_of
 from server import DOMAIN, Cluster, free_address, make_certificate
 
@@ -15,6 +18,7 @@ NAMES = f"DNS:{DOMAIN},DNS:{CHAT},DNS:{LOGIN}"
 TRUST = {
     "passthrough": ("--proxy-protocol", "all", "--forwarded-for", "no", "--forwarded", "no"),
     "termination": ("--proxy-protocol", "xmpp", "--forwarded-for", "yes", "--forwarded", "no"),
+    "nginx": ("--forwarded", "no"),  # its file has the commands
 }
 
 
@@ -65,7 +69,7 @@ class PublicSite(contextlib.ExitStack):
         self.n2.insist("edge", "show", "--consistent")
 
     def balance(self, variant, *options):
-        """Starts HAProxy, whose variant is then at self.address, and has the clusters trust it."""
+        """Starts the variant at self.address, and has the clusters trust it."""
         if self.balancer:
             self.balancer.close()
         else:
@@ -89,10 +93,23 @@ class PublicSite(contextlib.ExitStack):
             "/etc/haproxy/inside-ca.pem": self.pki / "ca.pem",
             **{f"{name}.dc.example.com": DOMAIN for name in ("im1", "im2", "t1", "t1b")},
         }
+        if variant == "nginx":
+            self.start_nginx(values)
+            return
         config = write_example("haproxy-public-url.cfg", values, self.n1.folder)
         self.balancer = Haproxy(config, self.address, self.port, self.network)
         self.mode = "tcp" if is_passthrough else "http"
         self.wait_until_down(f"telephony_{self.mode}/t1b")
+
+    def start_nginx(self, values: dict[str, object]) -> None:
+        files = {"/etc/nginx/public": self.pki / "public", "/etc/nginx/inside-ca": self.pki / "ca"}
+        values = values | files | private_paths(self.n1.folder) | {"chat.example.com": CHAT}
+        config = write_example("nginx-public-url.conf", values, self.n1.folder)
+        for command in re.findall(r"presencectl (.*)", config.read_text()):
+            for node in (self.n1, self.t1):
+                node.ctl(*command.split())
+        self.settle()
+        self.balancer, self.mode = Nginx(config, self.address, self.port, self.network), None
 
     def wait_until_down(self, server):
         wait_for(server, lambda: f"{server} is DOWN" in self.balancer.log.read_text(), 60)

@@ -138,10 +138,11 @@ function put(upload: Upload, target: Element | undefined, type: string): Promise
       upload.progress = loaded / total;
       changed();
     };
-    request.onloadend = () =>
-      request.status >= 200 && request.status < 300
-        ? resolve()
-        : reject(new Refused(t("The upload failed.")));
+    request.onloadend = () => {
+      if (request.status >= 200 && request.status < 300) resolve();
+      else if (request.status === 413) reject(new Refused(t("The file is too large.")));
+      else reject(new Refused(t("The upload failed.")));
+    };
     request.send(upload.file);
   });
 }
