@@ -1,8 +1,8 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""The container image and the compose file under Podman, with the commands of containers.md.
+"""The container image and the Quadlet unit under Podman, with the commands of containers.md.
 
-Runs only by name: ./tests/run scenario container[.CASE]. It builds the image from HEAD's package.
+Runs only by name: ./tests/run scenario container[.CASE]. built_package.py makes the image.
 """
 import contextlib
 import functools
@@ -10,11 +10,10 @@ import os
 import pathlib
 import re
 import shutil
+import signal
 import sys
 import tempfile
 import time
-
-import yaml
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import built_package
@@ -23,6 +22,7 @@ import web_client as chat
 from browser import Browser
 from cases import case, expect, wait_for
 from chatters import Chatters
+from debian_root import DebianRoot
 from podman import IMAGE, LIMIT_S, Container, Podman
 from server import DOMAIN, PASSWORD, ROOT, make_authority, make_certificate
 from wire import can_sign_in
@@ -36,7 +36,9 @@ to_close = contextlib.ExitStack()
 
 @functools.cache
 def podman():
-    return to_close.enter_context(contextlib.closing(Podman(built_package.image())))
+    engine = to_close.enter_context(contextlib.closing(Podman()))
+    engine("load", "--input", built_package.image())
+    return engine
 
 
 def remove_containers():
@@ -101,7 +103,7 @@ def first_chat(node, password, alice_url, bob_url):
 
 @case
 def one_command_gives_a_chat():
-    command = manual_commands("One node").partition("\n")[2]  # after `podman load`
+    command = manual_commands("One node")
     node = Container(podman(), "presenced")
     begun = time.monotonic()
     podman().run("sh", "-ec", command.replace("podman run", "podman run --detach"))
@@ -152,6 +154,7 @@ def bad_input_stops_the_container_with_its_cause():
         (environment(NODE_COLOUR="red"), "PRESENCED_NODE_COLOUR: the node file has no such key"),
         (environment(DOMAIN=DOMAIN), "PRESENCED_DOMAIN: there is no such variable"),
         (environment(WEB_PORT=80), "PRESENCED_WEB_PORT: there is no such variable"),
+        (environment(PUBLIC_URL="chat.example.com"), "is not of the form https://HOST"),
         (environment(INIT="maybe"), "is not true or false"),
         (environment(DRAIN_SECONDS="1m"), "is not a number"),
         (environment(ADMIN="two words"), "PRESENCED_ADMIN=two words"),
@@ -273,29 +276,65 @@ def three_containers_are_replaced_with_new_addresses():
         print("#", chatters.check_archives())
 
 
-@case
-def the_compose_file_forms_a_cluster():
-    with tempfile.TemporaryDirectory() as folder:
-        shutil.copy(ROOT / "deploy/container/compose.yaml", folder)
-        services = yaml.safe_load(pathlib.Path(folder, "compose.yaml").read_text())["services"]
-        podman().run("sh", "-ec", manual_commands("Three nodes on one host"), folder=folder)
-        nodes = [Container(podman(), podman()(
-            "ps", "--quiet", f"--filter=label=com.docker.compose.service={name}").stdout.strip())
-            for name in services]
-        for node in nodes:
-            node.wait_log("Console:")
-        wait_settled(nodes)
-        password = pathlib.Path(folder, "secrets/admin-password").read_text().strip()
-        first_chat(nodes[0], password, "https://localhost:15443/chat/",
-                   "https://localhost:25443/chat/")
+class PodmanHost(DebianRoot):
+    """Debian 13, whose Podman has Quadlet, with no network but its own loopback."""
 
-        podman().run("podman-compose", "stop", "im3", folder=folder)
-        expect(nodes[2].inspect()["State"]["ExitCode"] == 0, nodes[2].log())
-        events = nodes[0].ctl("node", "events", "im3").stdout
-        expect("Idle" in events, events, nodes[2].log())
-        podman().run("podman-compose", "start", "im3", folder=folder)
-        wait_settled(nodes)
-        podman().run("podman-compose", "down", folder=folder)
+    nspawn_options = ("--private-network", "--system-call-filter=@keyring bpf")
+
+    def __init__(self) -> None:
+        super().__init__("trixie", "podman", "crun", "dbus")
+
+    def shell(self, script: str) -> str:
+        """Runs it as a service, so that it is in the system's network and control groups."""
+        return self.run("systemd-run --quiet --wait --pipe --working-directory=/root sh -e", script)
+
+    def unit(self, name: str) -> str:
+        return self.run(f"systemctl show --value -p {name} presenced").strip()
+
+    def wait_user(self, name: str) -> None:
+        script = (f"podman healthcheck run presenced && podman exec presenced presencectl user show"
+                  f" {name} && echo ready || true")
+        wait_for(f"the user {name}", lambda: "ready" in self.shell(script).splitlines(), LIMIT_S)
+
+    def reboot(self) -> None:
+        os.kill(int(self.nspawn), signal.SIGTERM)
+        self.process.wait(LIMIT_S)
+        for group, _, _ in os.walk(self.group, topdown=False):
+            os.rmdir(group)
+        self.boot()
+
+
+@case
+def the_quadlet_unit_returns_after_a_crash_and_a_reboot():
+    with PodmanHost() as host:
+        home = host.path / "root"
+        shutil.copytree(ROOT / "deploy/examples", home / "deploy/examples")
+        shutil.copy(built_package.image(), home / "image.tar")
+        shutil.copy(files() / "password", home / "admin-password")
+        make_authority(home)
+        make_certificate(home, "im1", "/CN=im1",
+                         "subjectAltName=DNS:example.com,DNS:im1.dc.example.com")
+        (host.path / "etc/hosts").write_text("127.0.0.1 localhost im1.dc.example.com\n")
+        # The system may have no cgroup controllers, and lower limits than Podman's defaults.
+        (host.path / "etc/containers/containers.conf").write_text(
+            '[containers]\npids_limit = 0\n'
+            'default_ulimits = ["nofile=16384:16384", "nproc=16384:16384"]\n')
+        print("#", host.shell("podman load --quiet --input image.tar >/dev/null; podman --version"))
+        host.shell(manual_commands("Run it under systemd").replace("sudo ", ""))
+        host.wait_user("admin")
+        host.shell(f"echo {BOB_PASSWORD} | podman exec -i presenced presencectl user add bob "
+                   "--password-stdin; podman kill presenced")
+        wait_for("a restart", lambda: host.unit("NRestarts") == "1", LIMIT_S)
+        host.wait_user("bob")
+        host.reboot()
+        host.wait_user("bob")
+        host.run("systemctl stop presenced")
+        expect(host.unit("Result") == "success", host.unit("Result"))
+
+        host.run("rm /etc/presenced/secrets/admin-password; systemctl start presenced || true")
+        wait_for("the failure", lambda: host.unit("ActiveState") == "failed", LIMIT_S)
+        expect((host.unit("ExecMainStatus"), host.unit("NRestarts")) == ("2", "0"))
+        expect("admin-password: No such file" in host.run("journalctl -u presenced"))
 
 
 if __name__ == "__main__":

@@ -109,6 +109,12 @@ def packages_refuses_an_unknown_system():
         run("bash", script, "--list", "build", fails_with="this is an unknown system")
         system.write_text('ID=ubuntu\nVERSION_CODENAME=noble\nPRETTY_NAME="Ubuntu 24.04 LTS"\n')
         run("bash", script, "--list", "build", fails_with="this is Ubuntu 24.04 LTS")
+        for path, command in (("deploy/demo", "docker compose up"), ("tests/run", "docker run")):
+            copy = pathlib.Path(name, path)
+            copy.parent.mkdir()
+            shutil.copy(ROOT / path, copy)
+            run("install", script, f"{name}/deploy")
+            run(copy, fails_with=command)
         system.write_text("ID=debian\nVERSION_CODENAME=trixie\n")
         expect("libllhttp-dev" in run("bash", script, "--list", "build").split())
 

@@ -58,6 +58,8 @@ def bootstrap(release, folder, packages=()):
 class DebianRoot:
     """Use it in a `with` statement; everything is gone afterwards."""
 
+    nspawn_options: tuple[str, ...] = ()
+
     def __init__(self, release, *packages):
         groups = host("sh", "-c", "findmnt -n -t cgroup2 -o TARGET || true").split()
         if os.getuid() != 0 or not groups:
@@ -91,7 +93,7 @@ class DebianRoot:
                  "--keep-unit", "--link-journal=no", "--console=passive", "--resolv-conf=copy-host",
                  "--timezone=off",  # or tzdata cannot replace /etc/localtime
                  f"--machine={self.folder.name.replace('_', 'x')}", f"--directory={self.path}",
-                 f"--bind-ro=/etc/ssl/certs/ca-certificates.crt:{HOST_CAS}",
+                 f"--bind-ro=/etc/ssl/certs/ca-certificates.crt:{HOST_CAS}", *self.nspawn_options,
                  *([f"--bind={cache}:/root/.cache/ccache"] if cache else [])],
                 stdin=subprocess.DEVNULL, stdout=out, stderr=out)
 

@@ -1,13 +1,16 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Podman with a store of its own. Its host is a network namespace, which has its bridges, firewall
-rules and published ports, so nothing of it is on the machine's network."""
+"""Podman or Docker with a store of its own. The engine's host is a network namespace, which has its
+bridges, firewall rules and published ports, so nothing of it is on the machine's network."""
+import contextlib
 import json
 import os
 import shutil
 import subprocess
 import tempfile
+from collections.abc import Iterator
 from pathlib import Path
 
+import conda
 from cases import Skip, expect, wait_for
 from network import Network
 
@@ -28,36 +31,86 @@ events_logger = "file"
 tmp_dir = "{0}/tmp"
 """
 STORAGE = '[storage]\ndriver = "overlay"\ngraphroot = "{0}/graph"\nrunroot = "{0}/run"\n'
+COMPOSE_VERSION = "2.40.1"
+# Docker writes to these folders whatever its options are.
+DOCKERD = """for folder in /run /opt /etc/docker; do mount --mkdir -t tmpfs none $folder; done
+exec dockerd --host "$DOCKER_HOST" --data-root "$0/graph" --exec-opt native.cgroupdriver=cgroupfs
+"""
 
 
-class Podman:
-    def __init__(self, image):
-        if not (shutil.which("podman") and shutil.which("podman-compose")):
+class Engine:
+    name = compose = ""  # the commands
+
+    def __init__(self) -> None:
+        if not all(map(shutil.which, ("podman", "podman-compose", "dockerd", "slirp4netns"))):
             raise Skip("./deploy/packages containers")
         self.network = Network()
         self.place = self.network.inside(next(iter(self.network.places)))
-        self.folder = Path(tempfile.mkdtemp(prefix="presenced-podman-", dir="/var/tmp"))
-        (self.folder / "containers.conf").write_text(CONFIG.format(self.folder))
-        (self.folder / "storage.conf").write_text(STORAGE.format(self.folder))
-        self.environment = {**os.environ, "CONTAINERS_CONF": f"{self.folder}/containers.conf",
-                            "CONTAINERS_STORAGE_CONF": f"{self.folder}/storage.conf"}
-        try:
-            self("load", "--input", image)
-        except BaseException:
-            self.close()
-            raise
+        self.folder = Path(tempfile.mkdtemp(prefix=f"presenced-{self.name}-", dir="/var/tmp"))
+        self.environment = dict(os.environ)
+
+    @contextlib.contextmanager
+    def online(self) -> Iterator[None]:
+        """Meanwhile a build reaches the Debian mirror and the npm registry."""
+        with subprocess.Popen(
+                ["slirp4netns", "--configure", "--mtu=65520", "--disable-host-loopback",
+                 "--netns-type=path", f"/run/netns/{self.network.clients}", "tap0"],
+                stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as slirp:
+            try:
+                wait_for("a route", lambda: "default" in self.run("ip", "route").stdout, LIMIT_S)
+                yield
+            finally:
+                slirp.terminate()
 
     def run(self, *command, stdin="", may_fail=False, folder=None, **variables):
-        """Any command, on Podman's host."""
+        """Any command, on the engine's host."""
         done = subprocess.run([*self.place, *map(str, command)], input=stdin, text=True, cwd=folder,
                               env=self.environment | variables, capture_output=True,
-                              timeout=2 * LIMIT_S, check=False)
+                              timeout=20 * LIMIT_S, check=False)
         expect(may_fail or done.returncode == 0, *command, "ended with", done.returncode,
                done.stdout[-3000:], done.stderr[-3000:])
         return done
 
     def __call__(self, *words, **options):
-        return self.run("podman", *words, **options)
+        return self.run(self.name, *words, **options)
+
+
+class Docker(Engine):
+    name, compose = "docker", "docker compose"
+
+    def __init__(self) -> None:
+        plugin = conda.program("docker-compose", COMPOSE_VERSION, "bin/docker-compose")
+        super().__init__()
+        (self.folder / "cli-plugins").mkdir()
+        (self.folder / "cli-plugins/docker-compose").symlink_to(plugin)
+        self.environment |= {"DOCKER_HOST": f"unix://{self.folder}/docker.sock",
+                             "DOCKER_CONFIG": str(self.folder)}
+        with (self.folder / "log").open("w") as log:
+            self.daemon = subprocess.Popen(
+                [*self.place, "unshare", "--mount", "sh", "-ec", DOCKERD, self.folder],
+                env=self.environment, stdout=log, stderr=log)
+        wait_for("Docker", self.answers, LIMIT_S)
+
+    def answers(self) -> bool:
+        expect(self.daemon.poll() is None, (self.folder / "log").read_text()[-3000:])
+        return self("version", may_fail=True).returncode == 0
+
+    def close(self) -> None:
+        self.daemon.terminate()  # it stops its containers
+        self.daemon.wait()
+        self.network.close()
+        shutil.rmtree(self.folder)
+
+
+class Podman(Engine):
+    name, compose = "podman", "podman-compose"
+
+    def __init__(self) -> None:
+        super().__init__()
+        (self.folder / "containers.conf").write_text(CONFIG.format(self.folder))
+        (self.folder / "storage.conf").write_text(STORAGE.format(self.folder))
+        self.environment |= {"CONTAINERS_CONF": f"{self.folder}/containers.conf",
+                             "CONTAINERS_STORAGE_CONF": f"{self.folder}/storage.conf"}
 
     def clear(self):
         self("rm", "--all", "--force", "--time=0")

@@ -15,7 +15,8 @@ from pathlib import Path
 FLOORS = ("base", "proto", "replication", "cluster", "admin", "node")
 TOP_LEVEL = set(FLOORS) | {
     "tests", "deploy", "docs", "build", "CMakeLists.txt", "CMakePresets.json", "README.md",
-    "ARCHITECTURE.md", "CONTRIBUTING.md", "CHANGELOG.md", "SECURITY.md", "LICENSE"}
+    "ARCHITECTURE.md", "CONTRIBUTING.md", "CHANGELOG.md", "SECURITY.md", "LICENSE",
+    "Containerfile", "compose.yaml"}
 SIZE_SOFT, SIZE_HARD = 600, 1000
 BANNED = r"strcpy|strcat|v?sprintf|ato[il]|strtok|s?rand|u?sleep|gets|alloca"
 SHARED = (r"_Atomic|stdatomic\.h|atomic_(?!cell)\w+|__atomic_\w+|__sync_\w+|pthread_\w+"
