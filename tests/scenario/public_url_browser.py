@@ -129,7 +129,7 @@ def share_a_file_and_fail_over(s, page, address):
     note.write_text("minutes")
     failed, other = own_and_other_node(s)
     [before] = web_sessions(failed)
-    expect(before["address"].startswith(f"{address}:"), before)
+    expect(before["address"].partition(":")[0] == address, before)
     bob = signed_in(other, "bob")
     chat.open_chat(page, f"bob@{DOMAIN}")
     chat.send_file(page, note)
