@@ -143,7 +143,8 @@ def share_a_file_and_fail_over(s, page, address):
         expect(bob.until(lambda e: e.findtext("{*}body"), 60).findtext("{*}body") == text, text)
     [after] = wait_for("the resumed session", lambda: web_sessions(other), 60)
     expect(after["sessionId"] == before["sessionId"], "another session:", after)
-    expect(chat.download(page, "note.txt") == "minutes", "another file")
+    text = chat.download(page, "note.txt")
+    expect(text == "minutes", text, s.balancer.log.read_text())
     bob.leave()
 
 
