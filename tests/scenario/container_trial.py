@@ -9,7 +9,6 @@ import contextlib
 import io
 import pathlib
 import re
-import shutil
 import socket
 import subprocess
 import sys
@@ -33,9 +32,12 @@ CAS = "/etc/ssl/certs/ca-certificates.crt"
 
 
 def import_base(engine: Engine, name: str, files: dict[str, bytes]) -> None:
-    """Debian 13 with more files, and with this machine's npm registry."""
-    path = shutil.copy(built_package.base("trixie"), engine.folder)
-    with tarfile.open(path, "a") as archive:
+    """Debian 13 with some other files, and with this machine's npm registry."""
+    path = engine.folder / "base.tar"
+    with tarfile.open(built_package.base("trixie")) as base, tarfile.open(path, "w") as archive:
+        for member in base:
+            if member.name.removeprefix("./") not in files:
+                archive.addfile(member, base.extractfile(member) if member.isfile() else None)
         for file, content in files.items():
             member = tarfile.TarInfo(file)
             member.size = len(content)
@@ -113,7 +115,8 @@ def check_first_run(trial: Trial, browser: Browser) -> None:
     carol.login("carol", trial.password())
     carol.bind()
     carol.leave()
-    node.ctl("check")
+    # A finding about a slow disk ends when the build's writes have been flushed.
+    wait_for("a clean check", lambda: node.ctl("check", may_fail=True).returncode == 0, LIMIT_S)
     for name in ("presenced-balancer", node.name):
         expect(engine("exec", name, "id", "-u").stdout == "5222\n", name)
     ports = engine("port", "presenced-balancer").stdout.splitlines()
