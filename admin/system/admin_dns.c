@@ -274,15 +274,17 @@ static void admin_dns_list(struct rpc_call *call, const Admin__ListDnsRequest *r
     const struct admin_dns_uds uds = admin_dns_uds_hosts(services, &call->arena);
     if (services->node->kind == NODE_CONFIG_TELEPHONY)
         s.count = 0;
+    struct cluster_settings settings;
+    cluster_settings_get(&settings, replica_view(services->replica));
     for (size_t i = 0; i < domains.count; i++) {
-        dns_add_service(&list, &s, "_xmpp-client._tcp", domains.names[i], false);
-        dns_add_service(&list, &s, "_xmpps-client._tcp", domains.names[i], true);
+        if (settings.names_nodes) {
+            dns_add_service(&list, &s, "_xmpp-client._tcp", domains.names[i], false);
+            dns_add_service(&list, &s, "_xmpps-client._tcp", domains.names[i], true);
+        }
         dns_add_sip(&list, &s, domains.names[i]);
     }
     dns_add_federation(&list, &s, &domains);
     dns_add_hosts(&list, &s, NULL);
-    struct cluster_settings settings;
-    cluster_settings_get(&settings, replica_view(services->replica));
     if (!settings.upload_url[0] && !settings.public_url[0] && !settings.has_node_links)
         dns_add_hosts(&list, &s, "upload"); /* any node serves uploaded files */
     dns_add_uds(&list, &uds, &domains, uds.is_remote || s.count == 0);

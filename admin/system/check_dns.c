@@ -93,8 +93,10 @@ void check_dns_run(struct check_report *c)
 
     cluster_settings_get(&settings, view);
     (void)redirect_read(view, 0, &nodes);
-    /* With a single node, XMPP clients need no SRV records. */
-    const bool needs_xmpp = nodes.count > 1 && services->node->kind == NODE_CONFIG_CENTRAL;
+    /* With a single node, XMPP clients need no SRV records. Hidden nodes may serve only
+     * browsers. */
+    const bool needs_xmpp =
+        nodes.count > 1 && settings.names_nodes && services->node->kind == NODE_CONFIG_CENTRAL;
     const char *servers = settings.dns_servers;
     if (!needs_xmpp && uds.count == 0 && !edge->enabled)
         return;
@@ -125,8 +127,7 @@ void check_dns_run(struct check_report *c)
         if (rc >= 0)
             rc = check_dns_edge(c, servers, domain, edge);
         if (needs_xmpp && rc >= 0)
-            rc = check_dns_xmpp(c, servers, domain, nodes.count,
-                                edge->n_load_balancers > 0 || !settings.names_nodes);
+            rc = check_dns_xmpp(c, servers, domain, nodes.count, edge->n_load_balancers > 0);
     }
     if (rc < 0)
         check_dns_failed(c, servers, rc);

@@ -77,6 +77,8 @@ def clients_are_told_of_the_others():
 
     made.nodes[0].ctl("setting", "set", "failover.name_nodes", "false")
     wait_for("session without a location", lambda: not location())
+    expect("_xmpp-client" not in made.nodes[0].ctl("dns").stdout)
+    says(made.nodes[0].ctl("check", "dns", may_fail=True), OK)
     made.nodes[0].ctl("setting", "set", "failover.name_nodes", "--default")
     wait_for("location", location)
 
