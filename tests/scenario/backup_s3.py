@@ -381,11 +381,7 @@ def temporary_credentials_are_renewed_during_a_backup():
     """SeaweedFS issues and checks both tokens. The relay lets the first one expire early."""
     first, second = s3().assume_role(), s3().assume_role()
     path = file_of("credentials", json.dumps({"Credentials": first}))
-    renewed = (
-        "[default]\naws_access_key_id = {AccessKeyId}\n"
-        "aws_secret_access_key = {SecretAccessKey}\naws_session_token = {SessionToken}\n"
-    ).format_map(second)
-    contents = ["", renewed]  # a shell's redirection first empties the file
+    contents = ["", json.dumps(second)]  # a shell's redirection first empties the file
 
     def answer(request):
         is_late = any("partNumber=2" in line for line in relay.requests)

@@ -165,7 +165,7 @@ static struct curl_slist *s3_conn_prepare(struct s3_conn *c, const struct target
         {"host", host.data},
         {"if-none-match", r->is_new ? "*" : ""},
         {"x-amz-content-sha256", sha256},
-        {"x-amz-date", utc_time_format_s(time(NULL), UTC_TIME_BASIC, now)},
+        {"x-amz-date", utc_time_format(monoclock_system_us(), UTC_TIME_BASIC, now)},
         {"x-amz-security-token", c->from_file.token},
         {"x-amz-server-side-encryption", r->begins_object ? config->encryption : ""},
         {"x-amz-server-side-encryption-aws-kms-key-id",
