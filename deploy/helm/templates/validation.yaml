@@ -1,0 +1,45 @@
+{{- /* SPDX-License-Identifier: Apache-2.0 */}}
+{{- /* What values.schema.json cannot check. */}}
+{{- if not (regexMatch "^[a-z][a-z0-9-]{0,39}$" .Release.Name) }}
+{{- fail "the release's name must begin with a letter, and have up to 40 of a-z, 0-9 and '-'" }}
+{{- end }}
+{{- if gt (include "presenced.publicPort" . | int) 65535 }}
+{{- fail "publicUrl: the port is above 65535" }}
+{{- end }}
+
+{{- with lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name }}
+{{- $domain := dig "annotations" "presenced/domain" $.Values.domain .metadata }}
+{{- if ne $domain $.Values.domain }}
+{{- fail (printf "domain: the cluster serves %s, which cannot change" $domain) }}
+{{- end }}
+{{- $storage := dig "annotations" "presenced/storage" (toJson $.Values.storage) .metadata }}
+{{- if ne $storage (toJson $.Values.storage) }}
+{{- fail (printf "storage: it must stay %s; edit the claims to enlarge them" $storage) }}
+{{- end }}
+{{- else }}
+{{- with lookup "v1" "PersistentVolumeClaim" .Release.Namespace (printf "data-%s-%d" .Release.Name (int .Values.replicas)) }}
+{{- fail (printf "replicas: the claim %s is from a larger cluster; install that size first" .metadata.name) }}
+{{- end }}
+{{- end }}
+
+{{- /* Only `helm template` gets no list at all. Each key has its minimum length. */}}
+{{- if lookup "v1" "ServiceAccount" .Release.Namespace "" }}
+{{- $needed := dict "tls" (dict "tls.crt" 1 "tls.key" 1) "admin" (dict "password" 15) "formation" (dict "secret" 32) }}
+{{- range $value, $keys := $needed }}
+  {{- with (get $.Values $value).existingSecret }}
+    {{- $where := printf "%s.existingSecret: the secret %s/%s" $value $.Release.Namespace . }}
+    {{- $secret := lookup "v1" "Secret" $.Release.Namespace . }}
+    {{- if not $secret }}
+      {{- fail (printf "%s does not exist" $where) }}
+    {{- end }}
+    {{- range $key, $minimum := $keys }}
+      {{- $length := dig "data" $key "" $secret | b64dec | trim | len }}
+      {{- if eq $length 0 }}
+        {{- fail (printf "%s has no key %s" $where $key) }}
+      {{- else if lt $length $minimum }}
+        {{- fail (printf "%s needs at least %d characters in %s" $where $minimum $key) }}
+      {{- end }}
+    {{- end }}
+  {{- end }}
+{{- end }}
+{{- end }}
