@@ -27,7 +27,7 @@ FUZZ_QUICK_RUNS = 3000  # of each fuzzer by default, from a fixed seed
 # Scripts that run when they are asked for.
 BY_NAME = ("container_trial", "desktop", "clean_install", "container", "ansible_role", "api_schema",
            "smack_client", "company_wallboard", "company_provisioning", "company_tasks",
-           "company_mistakes", "company_calls")
+           "company_mistakes", "company_calls", "kubernetes")
 FUZZ_RUNS = 1_000_000  # of each fuzzer that is asked for, however long they take
 SCRIPT_LIMIT_S = 900
 SCRIPT_LONG_LIMIT_S = 3600
