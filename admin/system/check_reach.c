@@ -135,6 +135,8 @@ static void reach_addresses(const struct reach_batch *b, const struct check_repo
             reach_public_url(b, address, r);
         }
     }
+    if (r->is_reached && strcmp(e->host, "localhost") == 0)
+        r->problem[0] = '\0'; /* it has the address ::1 even where IPv6 is off */
 }
 
 static void reach_one(const struct reach_batch *b, const struct check_report_endpoint *e,
