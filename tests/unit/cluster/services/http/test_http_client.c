@@ -1,10 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "tests/support/unit.h"
 
+#include "base/event/atomic_cell.h"
+#include "base/event/lone_job.h"
 #include "base/event/loop.h"
 #include "base/net/tls_context.h"
 #include "base/util/cleanup.h"
 #include "cluster/services/http/http_client.h"
+#include "cluster/services/http/http_probe.h"
 #include "cluster/services/http/httpd.h"
 #include "tests/support/testcert.h"
 
@@ -24,6 +27,8 @@ static const struct row rows[] = {
     {"plain HTTP", "http://localhost", "/echo", HTTP_CLIENT_UNREACHABLE, 0, false},
     {"too large", "https://localhost", "/large", HTTP_CLIENT_TOO_LARGE, 200, false},
     {"no answer", "https://localhost", "/hang", HTTP_CLIENT_TIMEOUT, 0, false},
+    {"a probe needs no CA, and cuts the body", "https://localhost", "/probe",
+     HTTP_CLIENT_ANSWERED, 502, true},
     {"cancelled", "https://localhost", "/hang", HTTP_CLIENT_CANCELLED, 0, false},
 };
 
@@ -36,6 +41,8 @@ struct exchange {
     struct wheel_timer end;
     struct http_client_response response;
     struct strbuf body;
+    const char *probe_url; /* NULL: the client sends the request */
+    struct atomic_cell is_probed;
 };
 
 static void serve(struct httpd_request *request)
@@ -48,6 +55,9 @@ static void serve(struct httpd_request *request)
     } else if (span_is(request->rest, "away")) {
         httpd_add_header(request, "location", SPAN("/echo"));
         httpd_reply(request, 302, NULL, SPAN_NONE);
+    } else if (span_is(request->rest, "probe")) {
+        strbuf_printf(&text, "%01000d", 0);
+        httpd_reply(request, 502, NULL, strbuf_span(&text));
     } else if (span_is(request->rest, "large")) {
         httpd_reply(request, 200, NULL, span_of(large, sizeof(large)));
     } else {
@@ -65,7 +75,10 @@ static void server_closed(void *arg)
 static void end(struct wheel_timer *timer, void *arg)
 {
     struct exchange *x = arg;
-    (void)timer;
+    if (x->probe_url && !atomic_cell_get(&x->is_probed)) {
+        loop_timer_after(x->loop, timer, 10);
+        return;
+    }
     http_client_free(STEAL(x->client));
     if (x->held)
         httpd_reply_text(x->held, 200, "too late");
@@ -81,10 +94,21 @@ static void answered(const struct http_client_response *response, void *arg)
         wheel_set(loop_wheel(x->loop), &x->end, 0);
 }
 
+static void probe(void *arg)
+{
+    struct exchange *x = arg;
+    const struct http_probe got = http_probe_get(x->probe_url, "127.0.0.1", 600000);
+    x->response.status = got.status;
+    strbuf_add_text(&x->body, got.body);
+    atomic_cell_set(&x->is_probed, true);
+}
+
 static void run_row(void **state)
 {
     static const struct httpd_route routes[] = {
-        {.method = "POST", .path = "/*", .handle = serve}, {0}};
+        {.method = "POST", .path = "/*", .handle = serve},
+        {.method = "GET", .path = "/*", .handle = serve},
+        {0}};
     const struct row *row = *state;
     struct exchange x = {.end = {.expired = end, .arg = &x}};
     CLEANUP(strbuf_done) struct strbuf url = {0};
@@ -121,10 +145,17 @@ static void run_row(void **state)
         .timeout_ms = row->outcome == HTTP_CLIENT_TIMEOUT ? 200 : 600000,
         .response_max = 1000};
     x.client = http_client_new(x.loop);
-    http_client_send(x.client, &request, answered, &x);
-    if (row->outcome == HTTP_CLIENT_CANCELLED)
+    x.probe_url = strcmp(row->path, "/probe") == 0 ? url.data : NULL;
+    struct lone_job *job = x.probe_url ? lone_job_start(probe, &x) : NULL;
+    if (!job)
+        http_client_send(x.client, &request, answered, &x);
+    if (job || row->outcome == HTTP_CLIENT_CANCELLED)
         loop_timer_after(x.loop, &x.end, 50);
     loop_run(x.loop);
+    if (job) {
+        lone_job_join(job);
+        assert_int_equal(x.body.size, 63);
+    }
 
     assert_int_equal(x.response.outcome, row->outcome);
     assert_int_equal(x.response.status, row->status);
