@@ -125,7 +125,7 @@ class Kubernetes:
             stdout=stack.enter_context(log.open("w")),
             stderr=subprocess.STDOUT,
         )
-        stack.enter_context(host)
+        stack.callback(host.communicate)  # closes its input, and waits
         mark = self.folder / "started"
         wait_for("Kubernetes", lambda: mark.exists() or host.poll() is not None, LIMIT_S)
         expect(mark.exists(), log.read_text())
