@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <openssl/err.h>
 #include <openssl/x509v3.h>
+#include <poll.h>
 
 #include "base/net/tls_context.h"
 #include "base/util/cleanup.h"
@@ -13,6 +14,7 @@
 #include "proto/rpc/rpc_json.h"
 
 enum { SYSLOG_WARNING = 4, SYSLOG_NOTICE = 5, SYSLOG_SEVERITIES = 8 };
+enum { SYSLOG_PAUSE_MS = 200 }; /* between the records and the close_notify */
 
 void syslog_client_frame(const Admin__AuditRecord *record, unsigned facility,
                          struct strbuf *out)
@@ -94,8 +96,14 @@ bool syslog_client_send(SSL *ssl, int fd, struct span frames, struct strbuf *why
     errno = 0;
     if (fcntl(fd, F_SETFL, 0) < 0 || SSL_set_fd(ssl, fd) != 1 || SSL_connect(ssl) != 1)
         return client_fail(ssl, "TLS handshake", why);
-    if (SSL_write_ex(ssl, frames.ptr, frames.size, &written) != 1 || SSL_shutdown(ssl) < 0)
+    if (SSL_write_ex(ssl, frames.ptr, frames.size, &written) != 1)
         return client_fail(ssl, "sending", why);
+    if (poll(&(struct pollfd){.fd = fd, .events = POLLRDHUP}, 1, SYSLOG_PAUSE_MS) > 0) {
+        (void)SSL_read(ssl, ignored, sizeof(ignored)); /* its alert has the reason */
+        return client_fail(ssl, "sending", why);
+    }
+    if (SSL_shutdown(ssl) < 0)
+        return client_fail(ssl, "closing", why);
     do
         rc = SSL_read(ssl, ignored, sizeof(ignored));
     while (rc > 0);

@@ -5,6 +5,10 @@
  * delivered only when the server has closed that in order, after the client's close_notify. A
  * server that ends with unread data resets the connection instead.
  *
+ * The client pauses before its close_notify. A server that closes during the pause has
+ * confirmed nothing. Without the pause, rsyslog 8.2302 drops some batches and still closes in
+ * order.
+ *
  * Threads: any. */
 #pragma once
 
