@@ -296,18 +296,19 @@ static int setup_set_urls(const struct setup *s)
 }
 
 /* Whether the cluster has a user, other than the one whom an interrupted run has left without a
- * role. Returns an exit code. */
+ * role. Returns an exit code. Unlike Count, List does not need the workers, which start later.
+ */
 static int setup_find_users(const struct setup *s, bool *ret_has_users)
 {
     CLEANUP(cli_client_reply_done) struct cli_reply reply = {0};
-    const Admin__CountUsersRequest all = ADMIN__COUNT_USERS_REQUEST__INIT;
+    const Admin__ListUsersRequest all = ADMIN__LIST_USERS_REQUEST__INIT;
     Admin__GetUserRequest own = ADMIN__GET_USER_REQUEST__INIT;
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
-    Admin__UserCounts *counts = CLI_CALL(s->command, UserService_Count, &all, &exit_code);
+    Admin__ListUsersResponse *page = CLI_CALL(s->command, UserService_List, &all, &exit_code);
 
-    *ret_has_users = counts && counts->registered > 0;
-    if (!counts || counts->registered != 1)
+    *ret_has_users = page && page->n_users > 0;
+    if (!page || page->n_users != 1)
         return exit_code;
     own.user = UNCONST(s->admin);
     const Admin__User *user = CLI_TRY(s->command->client, UserService_Get, &own, &reply);
