@@ -29,6 +29,9 @@ bool takeover_check_is_count_lost(const struct im_worker *w, const Store__Sessio
 {
     if (takeover_check_has_pending(row, copy))
         return true;
+    /* A later claim lacks the mirror's count. The client may know either count. */
+    if (copy->epoch < row->epoch && copy->safe > MAX(row->safe, row->durable_n))
+        return true;
     return takeover_check_is_in_pair(w) &&
            !im_worker_has_peer(w, row->node_id, row->node_epoch) &&
            (copy->epoch < row->epoch || copy->has_client);
