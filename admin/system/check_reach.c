@@ -103,6 +103,14 @@ static void reach_public_url(const struct reach_batch *b, const char *address,
                        got.status == 200 ? ", but is not this cluster" : "");
 }
 
+static int reach_attempt(const struct check_report_endpoint *e, const char *address)
+{
+    return e->transport == CHECK_REPORT_PUBLIC_URL
+               ? reach_tls(address, e->port, e->host, PROBE_CONNECT_MS)
+               : (e->transport == CHECK_REPORT_STUN ? reach_stun : reach_tcp)(address, e->port,
+                                                                              PROBE_CONNECT_MS);
+}
+
 static void reach_addresses(const struct reach_batch *b, const struct check_report_endpoint *e,
                             const struct dns_lookup_addresses *found, struct reach_result *r)
 {
@@ -114,10 +122,7 @@ static void reach_addresses(const struct reach_batch *b, const struct check_repo
             r->is_tried = false;
             return;
         }
-        const int rc = e->transport == CHECK_REPORT_PUBLIC_URL
-                           ? reach_tls(address, e->port, e->host, PROBE_CONNECT_MS)
-                           : (e->transport == CHECK_REPORT_STUN ? reach_stun : reach_tcp)(
-                                 address, e->port, PROBE_CONNECT_MS);
+        const int rc = reach_attempt(e, address);
         const bool is_name = strcmp(address, e->host) != 0;
         r->is_tried = true;
         r->is_reached |= rc == 0;
