@@ -292,6 +292,7 @@ class PodmanHost(DebianRoot):
         return self.run(f"systemctl show --value -p {name} presenced").strip()
 
     def wait_user(self, name: str) -> None:
+        # These commands fail until the container is up. The wait needs the word "ready".
         script = (f"podman healthcheck run presenced && podman exec presenced presencectl user show"
                   f" {name} && echo ready || true")
         wait_for(f"the user {name}", lambda: "ready" in self.shell(script).splitlines(), LIMIT_S)
@@ -331,6 +332,7 @@ def the_quadlet_unit_returns_after_a_crash_and_a_reboot():
         host.run("systemctl stop presenced")
         expect(host.unit("Result") == "success", host.unit("Result"))
 
+        # The start may fail at once or later. The next lines check how the unit has failed.
         host.run("rm /etc/presenced/secrets/admin-password; systemctl start presenced || true")
         wait_for("the failure", lambda: host.unit("ActiveState") == "failed", LIMIT_S)
         expect((host.unit("ExecMainStatus"), host.unit("NRestarts")) == ("2", "0"))

@@ -87,6 +87,7 @@ def publish_records() -> None:
         f"xmpp.{DOMAIN}. A {address}",
         f"_xmpp-client._tcp.{DOMAIN}. SRV 10 10 5222 xmpp.{DOMAIN}.",
     )
+    # getent fails until the record is served. The wait needs the address.
     wait_for("DNS record", lambda: address in shell(f"getent hosts xmpp.{DOMAIN} || true"), 60)
 
 
