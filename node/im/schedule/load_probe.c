@@ -105,16 +105,27 @@ static void probe_visit_end(struct message *m)
         probe_tour_return(&t->message);
 }
 
+/* A long busy period outlasts a slow probe. Otherwise each would release all batched output. */
+static void probe_note_busy(struct im_worker *w, bool has_room_messages)
+{
+    struct load_probe *p = &w->probe;
+    const uint64_t now_ms = im_worker_now_ms(w);
+    const uint64_t until_ms = now_ms + LOAD_PROBE_BUSY_MS + probe_round_trip_ms(w);
+
+    if (now_ms > p->busy_until_ms + LOAD_PROBE_BUSY_MS)
+        p->busy_since_ms = now_ms;
+    p->busy_until_ms = until_ms + MIN((now_ms - p->busy_since_ms) / 16, LOAD_PROBE_LULL_MS);
+    if (has_room_messages)
+        p->rooms_busy_until_ms = until_ms;
+}
+
 static void probe_visit(struct message *m, void *owner)
 {
     struct probe_visit *v = CONTAINER_OF(m, struct probe_visit, message);
     struct im_worker *w = v->worker;
     (void)owner;
     if (v->tour->probe.is_busy)
-        w->probe.busy_until_ms =
-            im_worker_now_ms(w) + LOAD_PROBE_BUSY_MS + probe_round_trip_ms(w);
-    if (v->tour->probe.is_busy && v->tour->probe.has_room_messages)
-        w->probe.rooms_busy_until_ms = w->probe.busy_until_ms;
+        probe_note_busy(w, v->tour->probe.has_room_messages);
     if (v->is_at_end && !(w->feed.is_turn_asked && w->feed.position < v->tour->applied)) {
         probe_visit_end(m);
         return;

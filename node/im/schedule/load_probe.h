@@ -21,6 +21,7 @@ enum {
     LOAD_PROBE_LIMIT_MS = 250, /* beyond two round trips */
     LOAD_PROBE_LOST_MS = 1000, /* without any answer */
     LOAD_PROBE_BUSY_MS = 40,   /* how long a worker counts as busy after a probe has said so */
+    LOAD_PROBE_LULL_MS = 200,  /* at most so much longer in a long busy period */
 };
 
 struct load_probe_node {
@@ -32,6 +33,7 @@ struct load_probe {
     uint64_t first_us;            /* when its first answer came, or 0 */
     uint64_t busy_until_ms;       /* some worker of the cluster has a backlog of bulk work */
     uint64_t rooms_busy_until_ms; /* the same for many room messages */
+    uint64_t busy_since_ms;       /* the beginning of the last busy period */
     unsigned awaited_count;       /* nodes */
     unsigned tour_count;          /* probes that this worker has sent through its node */
     struct load_probe_node own;

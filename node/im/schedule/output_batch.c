@@ -10,6 +10,16 @@
 /* As in scheduler.h. A stanza adds 1. */
 enum { BATCH_COST_WRITE = 15, BATCH_COST_STEP = 300 };
 
+/* A burst of more clients takes longer, so each gets its stanzas more slowly. The wait grows
+ * with both, or nearly every stanza would have a write of its own. */
+static uint64_t batch_status_wait_ms(const struct im_worker *w)
+{
+    const uint64_t round_ms = hashmap_count(&w->sessions) * 1000 / OUTPUT_BATCH_WRITE_RATE;
+    const uint64_t wait_ms = MIN(round_ms, im_worker_now_ms(w) - w->probe.busy_since_ms);
+    return wait_ms < OUTPUT_BATCH_WAIT_MS ? OUTPUT_BATCH_WAIT_MS
+                                          : MIN(wait_ms, OUTPUT_BATCH_WAIT_MAX_MS);
+}
+
 /* How long such output may wait now. */
 static uint64_t batch_wait_ms(const struct im_worker *w, enum output_batch_urgency urgency)
 {
@@ -18,7 +28,7 @@ static uint64_t batch_wait_ms(const struct im_worker *w, enum output_batch_urgen
         return 0;
     if (urgency == OUTPUT_BATCH_MESSAGE)
         return now_ms < w->probe.rooms_busy_until_ms ? OUTPUT_BATCH_MESSAGE_WAIT_MS : 0;
-    return now_ms < w->probe.busy_until_ms ? OUTPUT_BATCH_WAIT_MS : 0;
+    return now_ms < w->probe.busy_until_ms ? batch_status_wait_ms(w) : 0;
 }
 
 /* The next session to write to, or NULL. */
@@ -26,7 +36,8 @@ static struct session *batch_next(const struct im_worker *w)
 {
     struct session *oldest = TAILQ_FIRST(&w->output.lists[OUTPUT_BATCH_STATUS]);
     const uint64_t now_ms = im_worker_now_ms(w);
-    if (oldest && now_ms - oldest->batch.since_ms >= 2ULL * OUTPUT_BATCH_WAIT_MS)
+    if (oldest &&
+        now_ms - oldest->batch.since_ms >= batch_status_wait_ms(w) + OUTPUT_BATCH_WAIT_MS)
         return oldest; /* the more urgent lists do not starve it */
     for (enum output_batch_urgency urgency = 0; urgency < OUTPUT_BATCH_URGENCIES; urgency++) {
         struct session *s = TAILQ_FIRST(&w->output.lists[urgency]);
@@ -57,7 +68,13 @@ static void batch_step(struct scheduler_task *task)
     uint64_t cost = 0;
     while (cost < BATCH_COST_STEP && (s = batch_next(w))) {
         cost += BATCH_COST_WRITE + MIN(s->outbound.backlog.count, OUTPUT_BATCH_STANZAS);
+        const uint64_t waited_ms = im_worker_now_ms(w) - s->batch.since_ms;
         session_output_pump(s);
+        /* No other write follows soon that the request could share. */
+        if (waited_ms >= 2ULL * OUTPUT_BATCH_WAIT_MS &&
+            s->batch.written_ms == im_worker_now_ms(w) && !s->is_ending && s->frontend &&
+            s->frontend->request_ack)
+            s->frontend->request_ack(s->arg);
     }
     scheduler_charge(w, cost);
     batch_schedule(&w->output.timer, w);

@@ -368,11 +368,14 @@ int session_acked(struct session *s, uint32_t h)
     const uint64_t seq = outbound_queue_full_count(&s->outbound, h);
     if (seq == UINT64_MAX)
         return ERR_PROTOCOL;
+    /* Output that waits for its batch, and not for this acknowledgement, goes on waiting. */
+    const bool is_batched = s->batch.list && outbound_queue_candidate(&s->outbound);
     const uint64_t refused_n =
         session_output_confirmed(s, outbound_queue_confirm(&s->outbound, seq));
     progress_touch(s);
     resumption_acked(s);
-    session_output_pump(s);
+    if (!is_batched)
+        session_output_pump(s);
     if (refused_n && !s->is_ending) {
         inbound_seq_confirm_refusals(&s->inbound, refused_n);
         session_input_continue(s);

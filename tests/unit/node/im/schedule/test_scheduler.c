@@ -115,9 +115,22 @@ static void a_status_waits_only_so_long(void **state)
     imclient_expect(&t->a, "P " BOB "/y available 3");
 }
 
+static void an_acknowledgement_does_not_end_the_batch(void **state)
+{
+    struct test *t = *state;
+    make_alice_busy(t);
+    struct session *s = t->a.session;
+    IMWORLD_UNTIL(t->a.w, s->batch.list != NULL);
+    const uint64_t sent = session_sent(s);
+    assert_int_equal(session_acked(s, (uint32_t)sent), 0);
+    assert_int_equal(session_sent(s), sent);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(an_acknowledgement_does_not_end_the_batch,
+                                        imcluster_setup, imcluster_teardown),
         cmocka_unit_test_setup_teardown(a_quiet_worker_needs_no_probe, imcluster_setup,
                                         imcluster_teardown),
         cmocka_unit_test_setup_teardown(classes_share_by_weight_and_none_starves,
