@@ -4,6 +4,7 @@
 #include "base/event/loop.h"
 #include "base/event/wakeup.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/mem.h"
 #include "node/federation/federation_render.h"
 #include "node/im/core/im_commit.h"
@@ -38,14 +39,22 @@ struct component_queue {
     void *arg;
     struct wakeup *wakeup; /* NULL: only the tick reads the queue */
     struct wheel_timer tick;
+    struct message turn;
     uint64_t id;
     uint64_t read_at; /* the log index at which nothing was left */
     struct component_position written, pinged, confirmed, trimming, trimmed;
     bool is_pinging, is_trimming; /* an answer is awaited */
     bool is_inbox_done;           /* it gets no more messages */
+    bool is_turn_asked;
 };
 
 static void component_queue_trimmed(int rc, const Store__Result *result, void *arg);
+
+static void component_queue_release(struct component_queue *q)
+{
+    if (!q->write && !q->is_trimming && !q->is_turn_asked)
+        free(q);
+}
 
 /* Removes what the component has read. One proposal is in flight, so under load it covers many
  * items. */
@@ -86,9 +95,51 @@ static void component_queue_trimmed(int rc, const Store__Result *result, void *a
     if (rc == 0 && !result->has_more)
         q->trimmed = q->trimming;
     if (!q->write)
-        free(q);
+        component_queue_release(q);
     else if (rc == 0) /* otherwise the next tick tries again */
         component_queue_trim(q);
+}
+
+static void component_queue_end_turn(struct message *m)
+{
+    struct component_queue *q = CONTAINER_OF(m, struct component_queue, turn);
+
+    q->is_turn_asked = false;
+    component_queue_release(q);
+}
+
+static void component_queue_turn(struct message *m, void *owner)
+{
+    struct component_queue *q = CONTAINER_OF(m, struct component_queue, turn);
+    const uint64_t applied = replica_applied(im_replica(q->worker->im));
+    (void)owner;
+
+    if (q->write)
+        loop_drain(q->worker->loop);
+    if (q->write) /* each step may close the queue */
+        feed_follow(q->worker, applied);
+    if (q->write)
+        component_queue_flush(q);
+    if (q->write)
+        component_queue_trim(q);
+    component_queue_end_turn(m);
+}
+
+/* An item waits until the change feed has reached its log entry. The transient stanzas that
+ * were sent before it have then been written (feed.h). */
+static bool component_queue_holds(struct component_queue *q, uint64_t index)
+{
+    const struct feed *feed = &q->worker->feed;
+
+    if (index <= feed->position + feed->is_following)
+        return false;
+    if (!q->is_turn_asked) {
+        q->turn = (struct message){.deliver = component_queue_turn,
+                                   .discard = component_queue_end_turn};
+        q->is_turn_asked = true;
+        loop_at_turn_end(q->worker->loop, &q->turn);
+    }
+    return true;
 }
 
 static void component_queue_read_inbox(struct component_queue *q, struct strbuf *out)
@@ -100,7 +151,8 @@ static void component_queue_read_inbox(struct component_queue *q, struct strbuf 
 
     READ_EACH (read_inbox, it, view, span_text(q->domain), q->written.inbox, &rc) {
         READ_OWNED Store__MessageRow *row = NULL;
-        if (out->size >= COMPONENT_QUEUE_BATCH_SIZE || read_message(view, it.index, &row) < 0)
+        if (out->size >= COMPONENT_QUEUE_BATCH_SIZE || component_queue_holds(q, it.index) ||
+            read_message(view, it.index, &row) < 0)
             return;
         q->written.inbox = it.index;
         if (!row)
@@ -130,12 +182,14 @@ void component_queue_flush(struct component_queue *q)
     if (q->is_inbox_done && row && row->count > 0 && row->last > q->written.queue)
         READ_EACH (read_peer_outbox, it, im_view(im), q->id,
                    MAX(q->written.queue, row->trimmed), &arena, NULL) {
+            if (component_queue_holds(q, it.row->index))
+                break;
             federation_render_item(im_view(im), it.row->item, &out);
             q->written.queue = it.row->item->position;
             if (out.size >= COMPONENT_QUEUE_BATCH_SIZE)
                 break;
         }
-    if (out.size < COMPONENT_QUEUE_BATCH_SIZE)
+    if (out.size < COMPONENT_QUEUE_BATCH_SIZE && !q->is_turn_asked)
         q->read_at = applied;
     if (out.size)
         q->write(q->arg, strbuf_span(&out));
@@ -210,8 +264,7 @@ void component_queue_close(struct component_queue *q)
         wakeup_close(q->wakeup);
     }
     q->write = NULL;
-    if (!q->is_trimming)
-        free(q);
+    component_queue_release(q);
 }
 
 /* ---- Components that stay away ---------------------------------------------------------- */

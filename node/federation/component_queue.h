@@ -21,7 +21,8 @@ struct component_queue *component_queue_open(struct im_worker *w, const char *do
                                              void *arg);
 void component_queue_close(struct component_queue *q);
 
-/* Writes the new items. Call it before writing any other stanza, which must not overtake them.
+/* Writes the new items up to the position of the change feed. Call it before writing any other
+ * stanza, which must not overtake them.
  */
 void component_queue_flush(struct component_queue *q);
 

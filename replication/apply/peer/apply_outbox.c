@@ -245,7 +245,9 @@ bool apply_outbox_add(struct apply *a, uint64_t peer, const void *body)
             ? &item.room_update->recipients[0]->address
             : apply_outbox_addressee(&item);
     const uint64_t queue = to ? outbox_choose_queue(a, peer, *to) : peer;
-    return outbox_append(a, queue, outbox_row_of(a, peer, &item, 0), true);
+    Store__PeerOutboxRow row = outbox_row_of(a, peer, &item, 0);
+    row.index = queue == peer ? 0 : a->index;
+    return outbox_append(a, queue, row, true);
 }
 
 bool apply_outbox_add_bulk(struct apply *a, uint64_t peer, const void *body)
@@ -294,8 +296,9 @@ void apply_outbox_message(struct apply *a, uint64_t peer, const Store__MessagePu
     stanza.stamp_us = apply_outbox_sent_us(a, c);
     Peering__Item item = outbox_item_of(&stanza.base);
     const uint64_t queue = outbox_choose_queue(a, peer, c->to);
-    (void)outbox_append(a, queue, outbox_row_of(a, peer, &item, is_archived ? 0 : a->index),
-                        true);
+    Store__PeerOutboxRow queued = outbox_row_of(a, peer, &item, is_archived ? 0 : a->index);
+    queued.index = queue == peer ? 0 : a->index;
+    (void)outbox_append(a, queue, queued, true);
 }
 
 void apply_outbox_bounce(struct apply *a, uint64_t peer, const Store__MessagePut *c,

@@ -10,6 +10,8 @@
 #include "node/im/stream/pending_op.h"
 #include "node/im/sync/im_peer.h"
 #include "node/im/sync/live_send.h"
+#include "replication/apply/peer/apply_component.h"
+#include "replication/read/read_peer.h"
 #include "tests/support/outsider.h"
 #include "tests/support/turnedclock.h"
 
@@ -156,6 +158,31 @@ static void turn_alone(struct imworld *w)
         (void)uv_run(loop_uv(w->loops[i % IMWORLD_WORKERS]), UV_RUN_NOWAIT);
 }
 
+/* The component's worker finds the transient stanza in its mailbox, and the message in the
+ * store. */
+static void a_slow_worker_keeps_the_order_to_a_component(void **state)
+{
+    struct test *t = *state;
+    struct outsider o;
+    gather(t);
+    outsider_allow(&t->c.nodes[N1]);
+    outsider_open(&o, &t->c.nodes[N2]);
+    outsider_reach(&t->a);
+    imclient_hint(&t->a, CONTACT, "live");
+    imclient_say(&t->a, CONTACT, "kept");
+    const uint64_t deadline_ms = monoclock_ms() + IMWORLD_DEADLINE_MS;
+    for (bool is_queued = false; !is_queued;) {
+        CLEANUP(arena_done) struct arena arena = {0};
+        assert_true(monoclock_ms() < deadline_ms);
+        turn_alone(t->a.w);
+        is_queued = read_peer_queue(im_view(o.w->im), apply_component_queue(SPAN(GATE)),
+                                    &arena) != NULL;
+    }
+    outsider_await(&o, "M " ALICE "/x live");
+    outsider_await(&o, "M " ALICE "/x kept");
+    outsider_close(&o);
+}
+
 static bool has_iq_request(const struct session *s)
 {
     TAILQ_EACH (op, &s->ops, entry)
@@ -296,6 +323,7 @@ int main(void)
         CASE(order_is_kept_after_the_sender_logs_out),
         CASE(carbons_keep_their_order),
         CASE(order_is_kept_to_and_from_components),
+        CASE(a_slow_worker_keeps_the_order_to_a_component),
         CASE(a_slow_node_delays_senders_only_once),
         CASE(only_the_first_message_waits),
         CASE(iqs_need_no_barrier_for_other_clients),
