@@ -150,13 +150,20 @@ static bool bursts_is_settled(const struct load_world *w, uint32_t client)
     return b->clients[client].owed == 0 && load_views_wrong(&b->views, client) == 0;
 }
 
-/* Returns when each client has been settled once, or nothing arrives any more. */
-static int bursts_settle(struct load_world *w)
+static bool bursts_has_items(const struct load_world *w, uint32_t client)
+{
+    return !load_client_is_online(&w->clients[client]) ||
+           bursts_of(w)->clients[client].event_count >= LOAD_DAY_PEP_NODES * w->options->group;
+}
+
+/* Returns when each client has met the condition once, or nothing arrives any more. */
+static int bursts_await(struct load_world *w,
+                        bool (*is_met)(const struct load_world *w, uint32_t client))
 {
     uint64_t heard_us = w->crowd.hub.now_us;
     int rc = 0;
     for (uint32_t i = 0; i < w->client_count; i++)
-        while (rc == 0 && (w->signing || !bursts_is_settled(w, i)) &&
+        while (rc == 0 && (w->signing || !is_met(w, i)) &&
                w->crowd.hub.now_us < heard_us + BURSTS_STALL_US) {
             const uint64_t before = w->stanzas;
             rc = bursts_turn(w);
@@ -305,14 +312,15 @@ static int bursts_measure(struct load_world *w, const struct bursts_kind *kind, 
             b->operation_count++;
         }
     if (rc == 0)
-        rc = bursts_settle(w);
+        rc = bursts_await(w, bursts_is_settled);
     const uint64_t took_us = load_hub_clock_us() - begun_us;
+    if (rc == 0) /* a busy node batches PEP events for longer than BURSTS_QUIET_US */
+        rc = bursts_await(w, bursts_has_items);
     if (rc == 0)
         rc = load_world_quiet(w, BURSTS_QUIET_US, BURSTS_STALL_US);
     for (uint32_t i = 0; i < w->client_count; i++) {
         wrong += !bursts_is_settled(w, i);
-        without_items += load_client_is_online(&w->clients[i]) &&
-                         b->clients[i].event_count < LOAD_DAY_PEP_NODES * w->options->group;
+        without_items += !bursts_has_items(w, i);
     }
     (void)printf("{\"operations\": %u, \"resumed\": %u, \"seconds\": %.3f, \"stanzas\": %llu, "
                  "\"wrong\": %u, \"without_items\": %u, \"failed\": %llu}\n",
