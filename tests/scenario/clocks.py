@@ -5,6 +5,7 @@ and one command repairs a cluster whose time is in the future."""
 import contextlib
 import json
 import pathlib
+import signal
 import sys
 import time
 from datetime import datetime, timezone
@@ -216,8 +217,11 @@ def a_jump_of_all_clocks_counts_after_a_day_of_running_time():
         node.ctl("setting", "set", "archive.days", 180)
         node.ctl("apitoken", "add", "deploy", "--role", "viewer")
         cluster.wait_well()
+        for one in nodes:  # a suspended node must not lead, or outvote a clock
+            one.process.send_signal(signal.SIGSTOP)
+        pass_time(nodes, 2 * DAY, is_awaited=False)
         for one in nodes:  # they wake in turn
-            pass_time([one], 2 * DAY, is_awaited=False)
+            one.process.send_signal(signal.SIGCONT)
             wait_for("new time", lambda one=one: abs(error_of(one)) < ERROR_S)
         cluster.wait_well()
         wait_for("time without a jump", lambda: not any(map(is_paused, nodes)))

@@ -20,7 +20,7 @@ def error_of(node, key="timeUs"):
 def pass_time(nodes, seconds, is_awaited=True):
     """Lets time pass for running nodes that were made with passes_time, and waits until their
     log has it. Their clients' connections may time out."""
-    before = error_of(nodes[0])
+    before = error_of(nodes[0]) if is_awaited else 0
     for node in nodes:
         node.passed_s += seconds
         with open(node.folder / "passed", "r+b") as passed:

@@ -124,7 +124,8 @@ class Server:
 
     def turn_clock(self, seconds):
         """From the next second on its clock is off by so much."""
-        (self.folder / "clock").write_text(f"{seconds:+d}\n")
+        (self.folder / "clock.new").write_text(f"{seconds:+d}\n")
+        (self.folder / "clock.new").replace(self.folder / "clock")  # never read while empty
 
     def give_disk(self):
         data = self.folder / "data"
