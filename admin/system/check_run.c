@@ -45,9 +45,10 @@
 #include "replication/replica.h"
 
 enum {
-    CONNECT_MS = 1000,   /* timeout for connecting to our own ports */
-    FSYNC_SLOW_MS = 100, /* threshold for a synced write, which every commit needs */
-    CLOCK_WARN_MS = 500, /* between the clocks of two nodes */
+    CONNECT_MS = 1000,     /* timeout for connecting to our own ports */
+    FSYNC_SLOW_MS = 100,   /* threshold for a synced write, which every commit needs */
+    FSYNC_RETRY_MS = 1000, /* a slow write is repeated for this long */
+    CLOCK_WARN_MS = 500,   /* between the clocks of two nodes */
     CLOCK_FAIL_MS = 2000,
     FILES_MIN = 4096, /* recommended minimum for the open files limit */
 };
@@ -229,7 +230,11 @@ static void check_disk(struct check_report *c)
                          "a synced write to %s does not complete", directory);
         return;
     }
-    const int64_t took_ms = synced_write_ms(directory);
+    int64_t took_ms = synced_write_ms(directory);
+    /* One write can be slow on a good disk, for example behind a compaction. */
+    for (int64_t spent_ms = took_ms; took_ms > FSYNC_SLOW_MS && spent_ms < FSYNC_RETRY_MS;
+         spent_ms += took_ms)
+        took_ms = synced_write_ms(directory);
     if (took_ms < 0)
         check_report_add(c, "disk.write", FAIL, "check the owner and mode of data_dir",
                          "%s cannot be written: %s", directory, strerror((int)-took_ms));
