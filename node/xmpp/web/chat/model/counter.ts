@@ -64,6 +64,11 @@ export class Counter {
     return index(this.position ?? this.snapshot?.displayed) > 0;
   }
 
+  /** The server's time of the last archived message, or Infinity. A live message has only the browser's time. */
+  get archiveEnd(): number {
+    return (this.since.length === 0 && this.snapshot?.time) || Infinity;
+  }
+
   setSnapshot(snapshot: Snapshot): void {
     // Without a quorum a message is delivered first, and archived later.
     if (this.unarchived.last?.id && this.unarchived.last.id === snapshot.last?.id)

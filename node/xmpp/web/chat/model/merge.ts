@@ -6,7 +6,7 @@ const PARALLEL = 4; // the server queues only a few searches
 
 export interface Step<T> {
   found: T[];
-  /** All that is newer has been searched; -Infinity at the beginning of the archive. */
+  /** All that is newer has been searched, but more may have this time. -Infinity at the beginning of the archive. */
   reached: number;
 }
 
@@ -22,7 +22,14 @@ export class Merge<T> {
   constructor(
     private readonly sources: Source<T>[],
     private readonly timeOf: (found: T) => number,
+    /** Orders the results of one millisecond. */
+    private readonly indexOf: (found: T) => number,
   ) {}
+
+  /** Before the first result is released. */
+  add(source: Source<T>): void {
+    this.sources.push(source);
+  }
 
   private get frontier(): number {
     return Math.max(...this.sources.map(({ reached }) => reached));
@@ -34,7 +41,7 @@ export class Merge<T> {
 
   private release(max: number): T[] {
     const { frontier } = this;
-    const count = this.held.filter((one) => this.timeOf(one) >= frontier).length;
+    const count = this.held.filter((one) => this.timeOf(one) > frontier).length;
     return this.held.splice(0, Math.min(count, max));
   }
 
@@ -45,7 +52,7 @@ export class Merge<T> {
     // A held result waits only for the archives that can still have a newer one.
     const newest = Math.max(...this.held.slice(0, 1).map(this.timeOf));
     const behind = this.sources
-      .filter(({ reached }) => reached > newest)
+      .filter(({ reached }) => reached >= newest && reached > -Infinity)
       .sort((a, b) => b.reached - a.reached || 0)
       .slice(0, PARALLEL);
     await Promise.all(
@@ -55,7 +62,9 @@ export class Merge<T> {
         this.held.push(...found);
       }),
     );
-    this.held.sort((a, b) => this.timeOf(b) - this.timeOf(a));
+    this.held.sort(
+      (a, b) => this.timeOf(b) - this.timeOf(a) || this.indexOf(b) - this.indexOf(a),
+    );
     return this.release(max);
   }
 }

@@ -26,6 +26,8 @@ const NOTHING = { unread: 0, mentions: 0, time: 0 };
 
 export const list = {
   isLoaded: false,
+  /** Also those beyond the first page. */
+  hasRooms: false,
   problem: "",
   next: undefined as string | undefined,
   isLoadingMore: false,
@@ -149,8 +151,10 @@ async function askAll(query: Omit<Query, "max">): Promise<Conversation[]> {
   return all;
 }
 
-export function listRooms(hasMessages: boolean): Promise<Conversation[]> {
-  return askAll({ only: stx`<only xmlns="${INBOX}" type="room"/>`, hasMessages });
+export async function listRooms(hasMessages: boolean): Promise<Conversation[]> {
+  const rooms = await askAll({ only: stx`<only xmlns="${INBOX}" type="room"/>`, hasMessages });
+  list.hasRooms = true;
+  return rooms;
 }
 
 /** The first page, the favourites, and all conversations with unread messages, so that their sum is known. */

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // Searches by words (XEP-0431), by sender or for mentions, in one conversation or in all.
 import { NS, stx } from "../connection/xml";
-import type { Item } from "../model/item";
+import { indexOf, type Item } from "../model/item";
 import { Merge, type Source, type Step } from "../model/merge";
 import { mentionsIn, query, readPage } from "./archive";
 import { explain, hasCondition, insist, me } from "./client";
 import { type Conversation, conversations } from "./conversation";
+import { list, listRooms } from "./inbox";
 import { type Address, addressOf, archivedMessage, parseResult } from "./parse";
 import { changed, changedNow } from "./store";
 
@@ -92,25 +93,37 @@ export class Search {
   readonly problems: string[] = [];
   isLoading = false;
   private wanted = 0;
-  private readonly merge: Merge<Found>;
+  private readonly merge = new Merge<Found>(
+    [],
+    ({ item }) => item.time,
+    ({ item }) => indexOf(item.stanzaId) ?? 0,
+  );
 
   constructor(readonly query: Query) {
-    const rooms = [...conversations.values()].filter(
-      ({ room, isListed }) => room?.isLocal && isListed,
-    );
-    const places = query.conversation
-      ? [query.conversation]
-      : query.isForMentions
-        ? rooms
-        : [undefined, ...rooms];
-    this.merge = new Merge(
-      places.map((one) => this.sourceOf(one)),
-      ({ item }) => item.time,
-    );
+    if (query.conversation ?? !query.isForMentions)
+      this.merge.add(this.sourceOf(query.conversation));
+    if (query.conversation) return;
+    if (list.hasRooms) this.addRooms();
+    else this.merge.add({ reached: Infinity, step: () => this.loadRooms() });
   }
 
   get isDone(): boolean {
     return this.merge.isDone;
+  }
+
+  private addRooms(): void {
+    for (const one of conversations.values())
+      if (one.room?.isLocal && one.isListed) this.merge.add(this.sourceOf(one));
+  }
+
+  /** For a search right after the login. As a step of the merge, it holds back all results. */
+  private async loadRooms(): Promise<Step<Found>> {
+    await listRooms(false).catch((error: unknown) => {
+      // During an upgrade the node may have no list yet.
+      if (!hasCondition(error, "service-unavailable")) this.problems.push(explain(error));
+    });
+    this.addRooms();
+    return { found: [], reached: -Infinity };
   }
 
   private sourceOf(conversation: Conversation | undefined): Source<Found> {
@@ -122,8 +135,7 @@ export class Search {
       return { found: [], reached: -Infinity };
     };
     return {
-      reached:
-        conversation?.room?.phase === "in" ? conversation.counter.summary.time : Infinity,
+      reached: conversation?.room?.phase === "in" ? conversation.counter.archiveEnd : Infinity,
       step: () => step().catch(fail),
     };
   }

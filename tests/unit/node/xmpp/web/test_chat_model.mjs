@@ -192,17 +192,46 @@ test("merged searches give every result once, newest first", async () => {
   for (let seed = 1; seed <= SEEDS; seed++) {
     const [random, newestFirst, found] = [generator(seed), (a, b) => b - a, []];
     const archives = Array.from({ length: random(9) }, () => Array.from({ length: random(30) }, () => random(200)).sort(newestFirst));
-    const merge = new Merge(archives.map((times) => sourceOf([...times], {})), (time) => time);
+    const merge = new Merge(archives.map((times) => sourceOf([...times], {})), Number, Number);
     while (!merge.isDone) found.push(...(await merge.next(1 + random(6))));
     assert.deepEqual(found, archives.flat().filter((time) => time % 3 === 0).sort(newestFirst), `seed ${seed}`);
   }
+});
+
+test("results of one millisecond are in the order of the log", async () => {
+  for (let seed = 1; seed <= SEEDS; seed++) {
+    const [random, found, archives] = [generator(seed), [], Array.from({ length: 7 }, () => [])];
+    const [indexes, perMs] = [Array.from({ length: 99 }, (_, n) => 99 - n), 2 + random(60)];
+    const timeOf = (index) => Math.floor(index / perMs);
+    for (const index of indexes) archives[random(7)].push(index);
+    const merge = new Merge([], timeOf, Number);
+    for (const { reached, step } of archives.map((one) => sourceOf(one, {})))
+      merge.add({ reached: timeOf(reached), step: () => step().then((part) => ({ ...part, reached: timeOf(part.reached) })) });
+    while (!merge.isDone) found.push(...(await merge.next(1 + random(6))));
+    assert.deepEqual(found, indexes.filter((index) => index % 3 === 0), `seed ${seed}`);
+  }
+});
+
+test("results wait for the archives that a step adds", async () => {
+  const step = async () => (merge.add(sourceOf([9], {})), { found: [], reached: -Infinity });
+  const merge = new Merge([sourceOf([6], {}), { reached: Infinity, step }], Number, Number);
+  assert.deepEqual([await merge.next(9), await merge.next(9)], [[], [9, 6]]);
+});
+
+test("only the server's time is the end of an archive", () => {
+  const counter = new Counter(true);
+  assert.equal(counter.archiveEnd, Infinity);
+  counter.setSnapshot({ id: "1", unread: 0, mentions: 0, time: 5000 });
+  assert.equal(counter.archiveEnd, 5000);
+  counter.add(item(2));
+  assert.equal(counter.archiveEnd, Infinity);
 });
 
 test("a recent result costs the same with ten times the history", async () => {
   const cost = async (length) => {
     const counts = { scanned: 0 };
     const archives = Array.from({ length: 9 }, () => Array.from({ length }, (_, n) => 30_001 - 3 * n));
-    const merge = new Merge([...archives, [29_970]].map((times) => sourceOf(times, counts)), (time) => time);
+    const merge = new Merge([...archives, [29_970]].map((times) => sourceOf(times, counts)), Number, Number);
     while ((await merge.next(30)).length === 0);
     return counts.scanned;
   };
@@ -211,7 +240,7 @@ test("a recent result costs the same with ten times the history", async () => {
 
 test("a result does not wait for an archive that has only older messages", async () => {
   const sources = [[30], ...[1, 2, 3].map(() => [40, 29, 28, 26, 25, 23]), [31]].map((times) => sourceOf(times, {}));
-  const merge = new Merge([{ ...sources[0], reached: Infinity }, ...sources.slice(1)], (time) => time);
+  const merge = new Merge([{ ...sources[0], reached: Infinity }, ...sources.slice(1)], Number, Number);
   assert.deepEqual([await merge.next(9), await merge.next(9)], [[], [30]]);
   assert.equal(sources[1].reached, 25);
 });
