@@ -300,9 +300,14 @@ def nginx_passes_each_kind_of_client_to_the_node_that_is_not_drained():
         wire.leave()
         return session
 
+    def accepts(port):
+        with socket.socket() as probe:
+            return probe.connect_ex((s.n1.address, port)) == 0
+
     s.n1.ctl("node", "drain", "n1")
     try:
         wait_for("503", lambda: fetch(f"https://{s.n1.address}:8443/readyz")[0] == 503, 60)
+        wait_for("closed ports", lambda: not any(map(accepts, (s.port, *Wire.ports))), 60)
         for kind in kinds * 3:
             session = session_of(kind, source := free_address())
             expect(session["node"] == "n2" and session["address"].startswith(source), session)

@@ -108,10 +108,10 @@ def both_languages(page: Page) -> Iterator[None]:
         yield
 
 
-def write(name: str, content: str) -> Wire:
+def write(name: str, content: str) -> None:
     wire = signed_in(node(), "sender")
     wire.send(f"<message type='chat' to='{name}@{DOMAIN}' id='{uuid.uuid4()}'>{content}</message>")
-    return wire
+    wire.leave()  # closing with unread input would reset the connection
 
 
 class Subscription:

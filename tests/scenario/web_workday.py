@@ -68,6 +68,14 @@ def post(wire: Wire, room: str, *texts: str) -> None:
     wire.wait_message(texts[-1], 60)
 
 
+def sees_results(page: Any, within: str, wanted: list[str]) -> None:
+    try:
+        wait_for("results", lambda: page.texts(f"{within} .excerpt") == wanted, 60)
+    except AssertionError:
+        shown, below = page.texts(f"{within} .excerpt"), page.texts(f"{within} ~ *")
+        expect(False, "the results are", shown, "followed by", below, "instead of", wanted)
+
+
 @case
 def a_user_has_one_status() -> None:
     sara, _ = users("sara", "theo")
@@ -153,8 +161,7 @@ def only_what_was_shown_is_read() -> None:
         post(uwe, room, "margaritas", "RITA?")
         page.see(".is-mention", "RITA?")
         expect("margaritas" not in str(page.texts(".is-mention")), page.texts(".is-mention"))
-        wanted = ["RITA?", texts[250], texts[120]]
-        wait_for("the mentions", lambda: page.texts("#mention-list .excerpt") == wanted, 60)
+        sees_results(page, "#mention-list", ["RITA?", texts[250], texts[120]])
         page.click("#mention-list li:last-child .row")
         page.see(f"{chat.CURRENT} .is-target", texts[120])
         chat.act_on(page, texts[121], "More")
@@ -259,7 +266,7 @@ def one_search_covers_all_and_a_result_is_forwarded() -> None:
         page.type("#finder", "budget")
         page.click("#find-messages")
         page.click("#sidebar .more")
-        wait_for("all", lambda: page.texts("#found-messages .excerpt") == texts[::-1], 60)
+        sees_results(page, "#found-messages", texts[::-1])
         page.click("#found-messages .row")
         chat.act_on(page, texts[-1], "More")
         page.click("[role=menuitem]:text-is('Forward')")
@@ -329,6 +336,7 @@ def any_text_is_displayed_and_sent_whole() -> None:
         for text in texts[:15]:
             chat.say(page, text)
             wire.wait_message(text, 60)
+        page.gone(".is-unsent", "")  # such a message stays below those that arrive
         for text in texts[15:]:
             wire.message(pia, html.escape(text))
         wait_for("all messages", lambda: len(page.evaluate(DISPLAYED)) == len(texts), 60)
