@@ -15,7 +15,7 @@ CODE_OR_LINK = re.compile(
 
 
 def published() -> list[Path]:
-    return [*TOP_PAGES, *sorted(DOCS.rglob("*.md")), *sorted(DOCS.rglob("*.png"))]
+    return [*TOP_PAGES, *sorted(DOCS.rglob("*.md")), *sorted(DOCS.glob("images/*"))]
 
 
 def relinked(page: Path, place: Callable[[Path], Path | None]) -> str:
