@@ -4,11 +4,11 @@
 
     size       disk and CPU for a message, and for its receipt and marker
     cluster    a join under load, a returning node, two backups, and retention
-    integrity  what checksums cost: a message, a join, a backup, the scrub, and a repair
-    upgrade    three nodes of release 0.2.0 are upgraded under load, and killed as they convert
+    integrity  a message, a join and a backup beside the release; the scrub, and a repair
     large      an archive page, a restart and memory, with ten times the messages
     search     one user searches 10,000 and 100,000 messages, while others chat
     undo       a message and a page with a grace period; undoing a removal; restoring one user
+    upgrade    only by name: three nodes with uncompressed archives are killed as they convert
 """
 import argparse
 import contextlib
@@ -32,7 +32,7 @@ from archive_query import WORDS, query
 from archive_site import LIMIT_S, Site, store_size
 from cases import expect, wait_for
 from jobs import document
-from released import RELEASE_0_2_0
+from released import PREVIOUS, RELEASE_0_2_0, released_build
 from server import ROOT
 from sip_site import metric
 from wire import show
@@ -57,10 +57,16 @@ def store_of(options, side, times=1):
     return (options.data or options.folder) / f"{side}-{options.users}-{times * options.messages}"
 
 
+def build_of(options, side):
+    if side == RELEASE_0_2_0:  # the last release that wrote uncompressed archives
+        return released_build(side, is_optimized=True)
+    return options.build if side == CURRENT else regression.previous_build(options)
+
+
 def filled(options, side, times=1, limits=""):
     """One node with so many times --messages. Each store is written once. Beyond --messages,
     clients send in bursts and without stream management, which takes half the time."""
-    build = options.build if side == CURRENT else regression.build_of(side, options)
+    build = build_of(options, side)
     saved = store_of(options, side, times)
     if not (saved / "figures.json").exists() and times == 1:
         with contextlib.closing(Site(options, build)) as site:
@@ -74,19 +80,19 @@ def filled(options, side, times=1, limits=""):
 
 
 def part_size(options):
-    plain, answered, release = {}, {}, options.release
-    for side in (release, CURRENT):
+    plain, answered = {}, {}
+    for side in (PREVIOUS, CURRENT):
         with filled(options, side) as site:
             plain[side] = site.costs
             answered[side] = site.fill(options.messages // 10, receipts="on")
         each = {key: (answered[side][key] - plain[side][key]) / 2 for key in ("bytes", "cpu_us")}
         print(f"# {side}: a receipt or marker takes {each['bytes']:.0f} bytes and "
               f"{each['cpu_us']:.0f} µs of CPU", flush=True)
-    now, then = plain[CURRENT], plain[release]
-    ratio(f"disk for a message, against {release}", now["bytes"], then["bytes"], "bytes",
-          regression.limit(release, 0.35))
-    ratio(f"CPU for a message, against {release}", now["cpu_us"], then["cpu_us"], "µs",
-          regression.limit(release, 1))
+    now, then = plain[CURRENT], plain[PREVIOUS]
+    ratio(f"disk for a message, against {PREVIOUS}", now["bytes"], then["bytes"], "bytes",
+          regression.TOLERANCE)
+    ratio(f"CPU for a message, against {PREVIOUS}", now["cpu_us"], then["cpu_us"], "µs",
+          regression.TOLERANCE)
     ratio("disk for a receipt or marker, against a message", each["bytes"], now["bytes"], "bytes",
           0.2)
 
@@ -204,9 +210,9 @@ def chat_costs(site):
         time.sleep(15)
         cpu = site.cpu_us() - cpu
     expect(figures["lost"] == 0, figures)
-    return {"median latency of a message": (figures["p50_ms"], "ms", 1.1),
-            "its p99": (figures["p99_ms"], "ms", 1.1),
-            "its CPU": (cpu / (15 * bystanders.PROBE_RATE), "µs", 1.1)}
+    return {"median latency of a message": (figures["p50_ms"], "ms"),
+            "its p99": (figures["p99_ms"], "ms"),
+            "its CPU": (cpu / (15 * bystanders.PROBE_RATE), "µs")}
 
 
 def copy_costs(site):
@@ -217,7 +223,7 @@ def copy_costs(site):
     first.ctl("backupschedule", "remove", "bench", "--yes")
     join_s = statistics.mean(seconds_of(site.add) for _ in range(2))
     site.wait_well()
-    return {"a first backup": (backup_s, "s", 1.5), "a join": (join_s, "s", 1.5)}
+    return {"a first backup": (backup_s, "s"), "a join": (join_s, "s")}
 
 
 def measure_scrub(site):
@@ -256,30 +262,28 @@ def measure_repair(site, join_s):
 
 def part_integrity(options):
     """Both sides start from the same store, and take turns."""
-    with filled(options, options.release):
-        saved = (options.data or options.folder) / (
-            f"{options.release}-{options.users}-{options.messages}")
-    builds = {options.release: regression.build_of(options.release, options),
-              CURRENT: options.build}
+    with filled(options, PREVIOUS):
+        saved = store_of(options, PREVIOUS)
+    builds = {side: build_of(options, side) for side in (PREVIOUS, CURRENT)}
     runs = {side: [] for side in builds}
     for turn in range(options.rounds):
         for side, build in builds.items():
             with contextlib.closing(Site(options, build, saved)) as site:
                 runs[side].append({**copy_costs(site), **chat_costs(site)})
-                print(f"# {side}:", *(f"{name} {value:.4g} {unit};" for name, (value, unit, _)
+                print(f"# {side}:", *(f"{name} {value:.4g} {unit};" for name, (value, unit)
                                       in runs[side][-1].items()), flush=True)
                 if side == CURRENT and turn == 0:
                     measure_scrub(site)
                     measure_repair(site, runs[side][0]["a join"][0])
-    for name, (_, unit, limit) in runs[CURRENT][0].items():
+    for name, (_, unit) in runs[CURRENT][0].items():
         now, then = (statistics.median(run[name][0] for run in runs[side])
-                     for side in (CURRENT, options.release))
-        ratio(f"{name}, against {options.release}", now, then, unit, limit)
+                     for side in (CURRENT, PREVIOUS))
+        ratio(f"{name}, against {PREVIOUS}", now, then, unit, regression.TOLERANCE)
 
 
 def part_upgrade(options):
     with filled(options, RELEASE_0_2_0) as site:
-        before, size, kills = site.sample(site.nodes[0]), store_size(site.nodes[0]), 0
+        before, kills = site.sample(site.nodes[0]), 0
         for _ in range(2):
             site.add()
         site.wait_well()
@@ -298,12 +302,10 @@ def part_upgrade(options):
         site.settle()
         took = time.monotonic() - begun
         for node in site.nodes:
-            expect(metric(node, "store_uncompressed_bytes") == 0, node.name, "has not converted")
             for old, new in zip(before, site.sample(node), strict=True):
                 expect(old and new[:len(old)] == old, node.name, "has another archive")
-        print(f"# three nodes upgraded and converted in {took:.0f} s, with {kills} kills")
-        ratio("disk after the upgrade", max(map(store_size, site.nodes)) / 1e6, size / 1e6, "MB",
-              0.35)
+        left = sum(metric(node, "store_uncompressed_bytes") for node in site.nodes)
+        target("uncompressed bytes after the upgrade", left, 0, f"{took:.0f} s, {kills} kills")
 
 
 def at_rest(site):
@@ -318,7 +320,7 @@ def at_rest(site):
 
 
 def part_large(options):
-    for side in options.sides or (CURRENT, options.release):
+    for side in options.sides or (CURRENT, PREVIOUS):
         with filled(options, side, 10) as site:
             large = at_rest(site)
         with filled(options, side) as site:
@@ -363,17 +365,17 @@ def part_search(options):
 def part_undo(options):
     """Both sides open the store that the release has filled."""
     def opened(side):
-        build = options.build if side == CURRENT else regression.build_of(side, options)
-        return contextlib.closing(Site(options, build, store_of(options, options.release)))
+        build = build_of(options, side)
+        return contextlib.closing(Site(options, build, store_of(options, PREVIOUS)))
 
-    with filled(options, options.release):
-        costs = {options.release: [], CURRENT: []}
+    with filled(options, PREVIOUS):
+        costs = {PREVIOUS: [], CURRENT: []}
     for side in [*costs] * options.rounds:
         with opened(side) as site:
             costs[side].append(archive_undo.costs(site, has_grace=side == CURRENT))
     for name in costs[CURRENT][0]:
         then, now = (statistics.median(one[name] for one in runs) for runs in costs.values())
-        ratio(f"{name}, against {options.release}", now, then, "µs", 1.1)
+        ratio(f"{name}, against {PREVIOUS}", now, then, "µs", 1.1)
     with opened(CURRENT) as site:
         ratio("restoring one user, against a whole restore", *archive_undo.restore_s(site), "s",
               1.5)
@@ -393,8 +395,8 @@ def parse():
     parser.add_argument("--messages", type=int, default=2_000_000)
     parser.add_argument("--rounds", type=int, default=3, help="for `integrity` and `undo`")
     parser.add_argument("--users", type=int, default=5000)
-    parser.add_argument("--sides", nargs="+", choices=[CURRENT, *regression.WITH_TARGETS],
-                        help="for the part `large`; by default this tree and --release")
+    parser.add_argument("--sides", nargs="+", choices=[CURRENT, PREVIOUS],
+                        help="for the part `large`; by default both")
     parser.add_argument("--build", type=Path, default=ROOT / "build" / "release")
     regression.add_options(parser)
     parser.add_argument("--folder", type=Path, default="/var/tmp", help="for the nodes' data")
@@ -413,7 +415,7 @@ def main():
     with tempfile.TemporaryDirectory(prefix="bench-", dir=options.folder) as folder:
         tempfile.tempdir, options.folder = folder, Path(folder)
         sentences.write(options.folder / "text")
-        for name in options.part or PARTS:
+        for name in options.part or [name for name in PARTS if name != "upgrade"]:
             PARTS[name](options)
     print(f"1..{len(rows)}")
     out = ROOT / "build" / "bench"

@@ -3,12 +3,12 @@
 """What a cluster costs and how fast it is, on loopback: tests/bench/README.md.
 
     cluster.py [PART...] [--clients N] [--rounds N] [--quick] [--accounts FOLDER]
-               [--baseline [FOLDER]] [--release COMMIT] [--sides SIDE,..] [--tls-group NAME]
+               [--baseline [FOLDER]] [--sides SIDE,..] [--tls-group NAME]
                [--rows ROW,..] [--seconds N] [--reconnect HOW] [--build F] [--folder F] [--list]
 
 PART: latency (an idle cluster), marks (what resumable streams cost), ejabberd (three nodes of
 each), six (the same loads on six nodes), scale (many clients, and a node that is killed), and only
-by name releases (--rows beside earlier releases and ejabberd). TAP on standard output, tables
+by name releases (--rows beside the last release and ejabberd). TAP on standard output, tables
 in build/bench/cluster.md, all figures in build/bench/cluster.json.
 """
 import argparse
@@ -33,7 +33,7 @@ from ejabberd_cluster import EjabberdCluster
 from figures import Figures
 from load_run import GROUPS, Load
 from nodes import Nodes, kept_folder
-from released import PREVIOUS, RELEASES, released_build
+from released import PREVIOUS, released_build
 from under_test import ROOT, Place
 from xmpp import OUT, ended, line, say, tap, version
 
@@ -65,18 +65,16 @@ class Bench:
         say(f"{count} nodes, {users} accounts")
         return Nodes(count, self.make_load, users, **options)
 
-    def released(self, commit=None):
-        """A release's programs, which are optimized unless they are compared with a dev build."""
-        commit, given = commit or self.arguments.release, self.arguments.baseline
-        if isinstance(given, str) and commit == self.arguments.release:
-            return Path(given)
-        return released_build(commit, is_optimized=Path(self.arguments.build).name != "dev")
+    def released(self):
+        """The last release's programs, optimized unless they are compared with a dev build."""
+        if isinstance(self.arguments.baseline, str):
+            return Path(self.arguments.baseline)
+        return released_build(PREVIOUS, is_optimized=Path(self.arguments.build).name != "dev")
 
     def accounts(self, clients):
         """(count, folder) of the accounts for that many clients, made if they are missing."""
         users = sum(parts(clients)) + ACTIVE
-        kept = kept_folder(self.arguments.accounts or self.folder, users,
-                           self.arguments.baseline and self.arguments.release)
+        kept = kept_folder(self.arguments.accounts or self.folder, users, self.arguments.baseline)
         if not kept.exists():
             self.nodes(1, users, has_rosters=True, kept=kept,
                        build=self.arguments.baseline and self.released()).close()
@@ -156,8 +154,8 @@ class Bench:
         rows = {name: row for name, row in ratios.ROWS.items()
                 if row.nodes == count and name in self.arguments.rows}
         users = ratios.QUICK_USERS if self.arguments.quick else ratios.ACCOUNTS[count]
-        builds = {server: server != "presenced" and self.released(server)
-                  for server in ("presenced", *reversed(RELEASES))
+        builds = {server: server != "presenced" and self.released()
+                  for server in ("presenced", PREVIOUS)
                   if any(row.has(server) for row in rows.values())}
         with contextlib.ExitStack() as stack:
             clusters = {}
@@ -178,7 +176,7 @@ class Bench:
     def side(self, side):
         """One crowd on a new cluster; see baseline.py for the sides."""
         clients = self.arguments.clients // (10 if side == "tenth" else 1)
-        baseline.path(self.arguments.clients, side, self.arguments.release).unlink(missing_ok=True)
+        baseline.path(self.arguments.clients, side).unlink(missing_ok=True)
         users, kept = self.accounts(clients)
         say(f"scale, {side}")
         nodes = self.nodes(NODES, users, has_rosters=True, kept=kept,
@@ -189,12 +187,11 @@ class Bench:
                 is_presence_only=side == "tenth")
         finally:
             nodes.close()
-        baseline.save(self.arguments.clients, side, self.arguments.release,
-                      {"crowd": crowd, **worked})
+        baseline.save(self.arguments.clients, side, {"crowd": crowd, **worked})
 
     def read_sides(self):
         """The saved sides, whether this run or an earlier one measured them."""
-        sides = baseline.load(self.arguments.clients, self.arguments.release)
+        sides = baseline.load(self.arguments.clients)
         self.sides = sides if self.arguments.baseline else {}
         current = sides.get("current", {})
         self.figures.crowd = current.get("crowd")
@@ -236,9 +233,7 @@ def parse():
                         help="how the clients of scale do: %(default)s")
     parser.add_argument("--accounts", help="keeps accounts and rosters there for the next run")
     parser.add_argument("--baseline", nargs="?", const=True, metavar="FOLDER",
-                        help="compares scale with a release, built from the history or in FOLDER")
-    parser.add_argument("--release", choices=RELEASES, default=PREVIOUS,
-                        help="of --baseline; by default %(default)s")
+                        help="compares scale with the last release, built here or in FOLDER")
     parser.add_argument("--sides", help="measures only these of baseline,current,tenth, or none; "
                                         "the report takes the others from earlier runs")
     parser.add_argument("--tls-group", default=Load.tls_group, help="the one that clients offer")
@@ -283,7 +278,7 @@ def main():
         shutil.rmtree(folder, ignore_errors=True)
     about.update(load_after=os.getloadavg(), took_s=time.monotonic() - begun,
                  tls_groups=sorted(GROUPS), steal_percent=steal.percent())
-    text = markdown(bench.figures, about, arguments.quick, bench.sides, arguments.release)
+    text = markdown(bench.figures, about, arguments.quick, bench.sides)
     OUT.mkdir(parents=True, exist_ok=True)
     (OUT / "cluster.md").write_text(f"# {TITLE}\n\n{text}")
     (OUT / "cluster.json").write_text(json.dumps(
@@ -291,7 +286,7 @@ def main():
          "rows": [{"path": path, "row": row, "results": servers.get("presenced"),
                    "peers": {k: v for k, v in servers.items() if k != "presenced"}}
                   for (path, row), servers in bench.figures.rows.items()]}, indent=1))
-    targets = TARGETS + baseline.targets(bench.sides, arguments.release)
+    targets = TARGETS + baseline.targets(bench.sides)
     return 1 if tap(bench.figures, targets) else 0
 
 

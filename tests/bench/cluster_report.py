@@ -83,16 +83,16 @@ def crowd_text(c):
     return "| | |\n|---|---|\n" + "\n".join(f"| {what} | {value} |" for what, value in lines)
 
 
-def markdown(figures, machine, is_quick, sides, release):
+def markdown(figures, machine, is_quick, sides):
     parts = [machine_text(machine, "nodes and load share all cores")]
     if is_quick:
         parts.append("A quick look: too short for its figures to be a basis of anything.")
     parts += ["### Targets",
               target_table(figures, [t for t in TARGETS if t.measured(figures) is not None])]
     if any(row == ratios.KEY for _, row in figures.rows):
-        parts += ["### Beside the releases", ratios.markdown(figures)]
+        parts += ["### Beside the last release", ratios.markdown(figures)]
     if sides:
-        parts += [f"### Against {release}", baseline.markdown(sides, release)]
+        parts += ["### Many clients, against the last release", baseline.markdown(sides)]
     if ("one", "3") in figures.rows or ("chat", "on") in figures.rows:
         parts += ["### Three nodes", table(figures, [k for k in ROWS if k[1] != "crowd"])]
     for row, title in ((versus.ROW, "Three nodes beside ejabberd"), (versus.SIX_ROW, "Six nodes")):

@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""The CPU time of a UDS search in a directory and in a tenth of it, beside a release.
+"""The CPU time of a UDS search in a directory and in a tenth of it, beside the last release.
 
 Each search is for another user and finds that one. Both builds must give the same answers, also
 to broad searches with paging.
@@ -18,10 +18,10 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 import regression
 from cases import expect
 from provisioning import get_xml, uds_url, web_session
-from released import RELEASE_0_2_0
 from server import ROOT, Server
 
-GROWTH_MAX, SHARE_OF_0_2_0 = 2, 0.01
+GROWTH_MAX = 2
+SEARCHES = 300  # of each kind in a round
 BROAD = ("", "name=first1", "name=last12&start=5&max=20", "email=u&start=70", "numberlast=07")
 
 
@@ -60,18 +60,18 @@ def answers(node: Server) -> list[tuple[str, list[str]]]:
     return [(page.get("totalCount"), [u.findtext("userName") for u in page]) for page in pages]
 
 
-def search_us(node: Server, users: int, count: int) -> dict[str, float]:
-    """The median of three rounds of `count` searches of each kind."""
+def search_us(node: Server, users: int) -> dict[str, float]:
+    """The median of three rounds for each kind of search."""
     rounds: dict[str, list[float]] = {kind: [] for kind in queries(0)}
     with web_session(node) as session:
         get_xml(session, uds_url(node, "version"))
         for turn, kind in enumerate(list(rounds) * 3):
             before = cpu_us(node)
-            for i in range(count):
-                n = (turn * count + i) * 7919 % users
+            for i in range(SEARCHES):
+                n = (turn * SEARCHES + i) * 7919 % users
                 found = get_xml(session, uds_url(node, "users?" + queries(n)[kind]))
                 expect([u.findtext("userName") for u in found] == [f"u{n}x"], kind, n)
-            rounds[kind].append((cpu_us(node) - before) / count)
+            rounds[kind].append((cpu_us(node) - before) / SEARCHES)
     return {kind: statistics.median(values) for kind, values in rounds.items()}
 
 
@@ -95,8 +95,8 @@ def main() -> int:
     if arguments.list:
         print("directory_search")
         return 0
-    release = arguments.release
-    builds = {release: regression.build_of(release, arguments), "current": arguments.build}
+    release = regression.PREVIOUS
+    builds = {release: regression.previous_build(arguments), "current": arguments.build}
     small, large = arguments.users // 10, arguments.users
     cost = {}
     with contextlib.ExitStack() as stack:
@@ -111,12 +111,12 @@ def main() -> int:
                 restart(side, node)
             expect(answers(nodes[release]) == answers(nodes["current"]), "the answers differ")
             for side, node in nodes.items():
-                cost[side, users] = search_us(node, users, 2 if side == RELEASE_0_2_0 else 300)
+                cost[side, users] = search_us(node, users)
                 figures = ", ".join(f"{kind} {us:.0f}" for kind, us in cost[side, users].items())
                 print(f"# {side}, {users} users, µs of CPU: {figures}", flush=True)
-    failed, share_max = 0, regression.limit(release, SHARE_OF_0_2_0)
+    failed = 0
     for number, (other, limit) in enumerate(
-        ((("current", small), GROWTH_MAX), ((release, large), share_max)), 1
+        ((("current", small), GROWTH_MAX), ((release, large), regression.TOLERANCE)), 1
     ):
         ratio = max(us / cost[other][kind] for kind, us in cost["current", large].items())
         failed += ratio > limit

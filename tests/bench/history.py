@@ -33,7 +33,7 @@ from jobs import document
 from nodes import GROUP, Nodes
 from people import bare
 from postgresql import PostgreSQL
-from released import PREVIOUS, released_build
+from released import PREVIOUS
 from server import DOMAIN, Cluster, Server
 from wire import CLIENT, signed_in
 
@@ -86,7 +86,7 @@ def make_load(nodes: Nodes) -> Load:
 
 def released_p99_ms(options: argparse.Namespace) -> float:
     """Other users' p99 while the last release migrates the same messages."""
-    build = released_build(PREVIOUS, True)
+    build = regression.previous_build(options)
     with contextlib.closing(Nodes(3, lambda _: None, options.users, build=build)) as nodes:
         node, users = nodes.leader(), list(accounts.names(options.users))
         node.add_users(*bystanders.USERS)
@@ -268,7 +268,7 @@ def with_archive(build: pathlib.Path | None, imported: int) -> Server:
 
 def part_pages(options: argparse.Namespace) -> None:
     sides = {
-        "release": (regression.build_of(options.release, options), 0),
+        "release": (regression.previous_build(options), 0),
         "without": (None, 0),
         "with": (None, PAGE_ARCHIVE // 2),
     }
@@ -280,7 +280,7 @@ def part_pages(options: argparse.Namespace) -> None:
         rounds = [{side: page_us(node) for side, node in nodes.items()} for _ in range(PAGE_ROUNDS)]
     us = {side: statistics.mean(one[side] for one in rounds) for side in sides}
     for side in ("without", "with"):
-        name = f"a page {side} imported messages, against {options.release}"
+        name = f"a page {side} imported messages, against {PREVIOUS}"
         detail = f"{us[side]:.0f} against {us['release']:.0f} µs of CPU"
         target(name, us[side] / us["release"], regression.TOLERANCE, detail)
 

@@ -60,15 +60,14 @@ def main() -> int:
     parser.add_argument("--groups", type=int, default=2000)
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--build", type=Path, default=ROOT / "build/release")
-    parser.add_argument("--baseline", type=Path, help="an optimized build of the previous release")
+    regression.add_options(parser)
     parser.add_argument("--list", action="store_true")
-    parser.set_defaults(release=regression.PREVIOUS)
     arguments = parser.parse_args()
     if arguments.list:
         print("ldap_sync")
         return 0
-    release, users, groups = arguments.release, arguments.users, arguments.groups
-    builds = {release: regression.build_of(release, arguments), "current": arguments.build}
+    release, users, groups = regression.PREVIOUS, arguments.users, arguments.groups
+    builds = {release: regression.previous_build(arguments), "current": arguments.build}
     entries = [employee(n) for n in range(users)]
     for n in range(groups):
         members = range(n * users // groups, (n + 1) * users // groups)

@@ -13,7 +13,7 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 from accounts import keys_file, names, portable
 from machine import pss_kb
-from released import RELEASES
+from released import PREVIOUS
 from server import Cluster
 from xmpp import say
 
@@ -24,13 +24,11 @@ SETTINGS = {"xmpp.rate": "1GiB", "xmpp.burst": "1GiB", "auth.iterations": "4096"
 EXTRA = "log:\n  level: warn\nlimits:\n  connections_per_address_max: 0\n"
 
 
-def kept_folder(home, users, release=None):
-    """Where the data with so many accounts is kept. This tree can start from any release's data,
-    but a release cannot read that of a later version."""
-    if release:
-        return Path(home) / f"{users}-{release}"
-    released = (kept_folder(home, users, commit) for commit in reversed(RELEASES))
-    return next((folder for folder in released if folder.exists()), Path(home) / str(users))
+def kept_folder(home, users, has_baseline=False):
+    """Where the data with so many accounts is kept. This tree can start from the last release's
+    data, but that release cannot read this tree's."""
+    released = Path(home) / f"{users}-{PREVIOUS}"
+    return released if has_baseline or released.exists() else Path(home) / str(users)
 
 
 def import_with_rosters(node, count, group):

@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""The CPU time of an OAuth code grant with an LDAP bind, beside a release in one run.
+"""The CPU time of an OAuth code grant with an LDAP bind, beside the last release in one run.
 
 It is the grant step of deployment.py: a telephony node that has synced its users from slapd over
 TLS. The two builds take turns, and no user logs in twice, so no password is cached.
@@ -22,8 +22,6 @@ from jobs import add_directory, document, ended
 from provisioning import Telephony
 from server import ROOT
 from slapd import Slapd, person
-
-SHARE_OF_0_2_0 = 0.5
 
 
 def prepare(node: Telephony, slapd: Slapd, users: int) -> None:
@@ -54,8 +52,8 @@ def main() -> int:
     if arguments.list:
         print("oauth_grants")
         return 0
-    release = arguments.release
-    builds = {release: regression.build_of(release, arguments), "current": arguments.build}
+    release = regression.PREVIOUS
+    builds = {release: regression.previous_build(arguments), "current": arguments.build}
     users = arguments.grants * arguments.rounds
     figures: dict[str, list[float]] = {side: [] for side in builds}
     with contextlib.ExitStack() as stack:
@@ -73,7 +71,7 @@ def main() -> int:
         rounds = ", ".join(f"{value:.2f}" for value in values)
         print(f"# {side}: {statistics.median(values):.2f} ms of CPU a grant (median of {rounds})")
     ratio = statistics.median(figures["current"]) / statistics.median(figures[release])
-    limit = regression.limit(release, SHARE_OF_0_2_0)
+    limit = regression.TOLERANCE
     result = "ok" if ratio <= limit else "not ok"
     print(f"{result} 1 - a grant costs {ratio:.2f} of {release}'s CPU, at most {limit}\n1..1")
     return int(ratio > limit)

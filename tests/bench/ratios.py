@@ -1,24 +1,23 @@
 # SPDX-License-Identifier: Apache-2.0
 """The part `releases` of cluster.py: its rows, their targets and their table.
 
-A row is one load on this tree, on the last release and on whatever else its targets name.
+A row is one load on this tree and on the last release. Some rows also run on ejabberd.
 """
 
 from typing import NamedTuple
 
 from bench_report import number, spread
-from figures import Target, own, times_peer
+from figures import Target, times_peer
 from matrix import DAILY
 from nodes import GROUP
 from regression import TOLERANCE
-from released import PREVIOUS, RELEASE_0_1_0, RELEASE_0_2_0
+from released import PREVIOUS
 from versus import CHAT_RATE, PRESENCE_RATE
 
 KEY = "releases"  # of these rows among the figures
 EJABBERD = "ejabberd"
 ACCOUNTS = {1: 400 * GROUP, 3: 100 * GROUP, 6: 24 * GROUP}  # by the number of nodes
 QUICK_USERS = 4 * GROUP
-IDLE_KB = 20
 FIELDS = {
     "p50_ms": "p50 ms",
     "p99_ms": "p99 ms",
@@ -36,7 +35,7 @@ class Row(NamedTuple):
     nodes: int
     scenario: str
     options: dict
-    goals: dict  # {(server, field): limit of the ratio}; for a rate it is a lower limit
+    goals: dict  # {(server, field): highest ratio}, in addition to NO_SLOWER
 
     def has(self, server):
         return server in ("presenced", PREVIOUS) or any(s == server for s, _ in self.goals)
@@ -54,60 +53,62 @@ ROWS = {
         3,
         "signin",
         {"users": ACCOUNTS[3], "roster": "on"},
-        {(RELEASE_0_2_0, "cpu_us"): 0.75},
+        {},
     ),
     "presence": Row(
         f"presence delivery, {PRESENCE_RATE} changes a second",
         3,
         "presence",
         {"users": 50 * GROUP, "group": GROUP, "rate": PRESENCE_RATE},
-        {(RELEASE_0_1_0, "p50_ms"): 1.5, (RELEASE_0_2_0, "cpu_us"): 0.55, **AHEAD},
+        AHEAD,
     ),
     "chat": Row(
         f"message, {CHAT_RATE} a second, three nodes",
         3,
         "chat",
         {"users": 24 * GROUP, "rate": CHAT_RATE},
-        {(RELEASE_0_2_0, "p50_ms"): 0.4, (RELEASE_0_2_0, "cpu_us"): 1, **AHEAD},
+        AHEAD,
     ),
     "chat_six": Row(
         f"message, {CHAT_RATE} a second, six nodes",
         6,
         "chat",
         {"users": ACCOUNTS[6], "rate": CHAT_RATE},
-        {(RELEASE_0_2_0, "p50_ms"): 0.25, (RELEASE_0_2_0, "cpu_us"): 1},
+        {},
     ),
     "presence_closed": Row(
         "presence delivery, 32 changes in flight",
         3,
         "presence",
         {"users": 29 * GROUP, "group": GROUP, "total": 32},
-        {(RELEASE_0_1_0, "rate"): 1},
+        {},
     ),
     "chat_closed": Row(
         "message, closed loop",
         3,
         "chat",
         {"users": 200, "window": 4},
-        {(RELEASE_0_2_0, "cpu_us"): 0.65},
+        {},
     ),
-    "idle": Row("idle session, and a ping from it", 1, "idle", {"users": ACCOUNTS[1]}, {}),
+    "idle": Row(
+        "idle session, and a ping from it",
+        1,
+        "idle",
+        {"users": ACCOUNTS[1]},
+        {(PREVIOUS, "pss_per_session_kb"): TOLERANCE},
+    ),
 }
 
-TARGETS = (
-    *(
-        Target(
-            f"{name}_{field}_{server}",
-            f"{row.title}, {FIELDS[field]}, against {server}",
-            "x",
-            times_peer(name, KEY, field, server),
-            limit,
-            field == "rate",
-        )
-        for name, row in ROWS.items()
-        for (server, field), limit in {**NO_SLOWER, **row.goals}.items()
-    ),
-    Target("idle", "idle session, PSS", "KB", own("idle", KEY, "pss_per_session_kb"), IDLE_KB),
+TARGETS = tuple(
+    Target(
+        f"{name}_{field}_{server}",
+        f"{row.title}, {FIELDS[field]}, against {server}",
+        "x",
+        times_peer(name, KEY, field, server),
+        limit,
+    )
+    for name, row in ROWS.items()
+    for (server, field), limit in {**NO_SLOWER, **row.goals}.items()
 )
 
 

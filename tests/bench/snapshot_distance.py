@@ -115,7 +115,7 @@ def measure(build: Path | None, loss_percent: int, mib: int, seconds: int) -> di
                 fill(source.start(), mib)
             rates = {"snapshot": snapshot_rate(cluster, source, target, seconds)}
         rates["tcp"] = tcp_rate(network, source, target, mib, seconds)
-        if not build:  # the previous release acknowledges after 15 s, even without a copy
+        if not build:
             rates["upload"] = upload_rate(network)
     return {name: round(rate / MIB, 1) for name, rate in rates.items()}
 

@@ -57,16 +57,15 @@ def main() -> int:
     parser.add_argument("--users", type=int, default=5000, help=f"at least {LOGINS}")
     parser.add_argument("--rounds", type=int, default=7, help=f"of {LOGINS} logins each")
     parser.add_argument("--build", type=Path, default=ROOT / "build/release")
-    parser.add_argument("--baseline", type=Path, help="an optimized build of the previous release")
+    regression.add_options(parser)
     parser.add_argument("--list", action="store_true")
-    parser.set_defaults(release=regression.PREVIOUS)
     arguments = parser.parse_args()
     if arguments.list:
         print("token_logins")
         return 0
-    release = arguments.release
+    release = regression.PREVIOUS
     builds = {
-        release: regression.build_of(release, arguments),
+        release: regression.previous_build(arguments),
         "current": arguments.build,
     }
     figures: dict[str, list[float]] = {side: [] for side in builds}

@@ -138,16 +138,15 @@ def main() -> int:
     parser.add_argument("--chats", type=int, default=2000)
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--build", type=Path, default=ROOT / "build/release")
-    parser.add_argument("--baseline", type=Path, help="an optimized build of the previous release")
+    regression.add_options(parser)
     parser.add_argument("--list", action="store_true")
-    parser.set_defaults(release=PREVIOUS)
     options = parser.parse_args()
     if options.list:
         print("web_page")
         return 0
-    release = options.release
+    release = PREVIOUS
     sides = {
-        release: (regression.build_of(release, options), "#conversations .is-unread", 1),
+        release: (regression.previous_build(options), "#conversations .is-unread", 1),
         "current": (options.build, "#conversations .is-unread", 1),
     }
     figures: dict[str, list[tuple[float, float, int]]] = {side: [] for side in sides}
