@@ -289,9 +289,9 @@ static void check_quorum(struct check_report *c)
         check_report_add(c, "raft.copies", WARN, run->health.one_copy.hint, "%s",
                          run->health.one_copy.text);
     if (run->all.count == 2 && up >= needed && !run->health.one_copy.text[0])
-        check_report_add(c, "raft.failover", WARN,
-                         "add a third node, or a witness: presencectl node token",
-                         CLUSTER_HEALTH_PAIR_TEXT);
+        check_report_note(c, "raft.failover",
+                          "add a third node, or a witness: presencectl node token",
+                          CLUSTER_HEALTH_PAIR_TEXT);
 }
 
 static void check_spool(struct check_report *c)

@@ -18,6 +18,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 from cases import Skip, case, expect, wait_for
 from clusterwork import DEGRADED, OK, REFUSED, UNREACHABLE, USAGE, Writer, says
+from provisioning import findings
 from server import DOMAIN, Cluster, Server
 from wire import CLIENT, signed_in
 
@@ -67,7 +68,9 @@ def one_two_three():
     second.wait_clients()
     for node in made.nodes:
         says(node.ctl("cluster", "status"), OK, "failover is not automatic", "add a third node")
-        says(node.ctl("check", "raft", may_fail=True), DEGRADED, "failover is not automatic")
+        says(node.ctl("check", "raft", "--strict", may_fail=True), DEGRADED,
+             "failover is not automatic")
+        expect("raft.failover" not in findings(node, "raft"), "a healthy pair gets a warning")
 
     third = made.add()
     made.wait_well()

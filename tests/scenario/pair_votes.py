@@ -111,7 +111,7 @@ def a_clean_stop_hands_over_the_vote():
         staying.ctl("room", "add", role, "alice")
         wait_for("note", lambda node=staying: ONE_COPY in status(node).stdout, LIMIT_S)
         expect(ONE_COPY in findings(staying, "raft")["raft.copies"])
-        expect("raft.failover" not in findings(staying, "raft"))
+        expect("not automatic" not in staying.ctl("check", "raft", may_fail=True).stdout)
         wait_whole(made)
         expect_room(made.nodes, role)
         expect("raft.copies" not in findings(staying, "raft"))
