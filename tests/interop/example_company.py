@@ -17,7 +17,7 @@ import web_client as chat
 from browser import Browser
 from cases import case, expect, wait_for
 from client_login import RemoteLogin
-from company import DOMAIN, GUIDE, INSTALL, PARTNER_DOMAIN, Company
+from company import DOMAIN, GUIDE, INSTALL, PARTNER_DOMAIN, STAFF_DOMAIN, Company
 from company_site import a_record, host
 from provisioning import ctl_json
 
@@ -126,6 +126,27 @@ def fail_over(company, *users):
     expect(moved == set(users), "not every client had to reconnect")
 
 
+def expect_quiet_checks(company: Company) -> None:
+    """With backups, and a line for each user of t1, `check` passes at every node."""
+    if company.telephony:
+        users = [p.user_id for p in company.people.values() if p.home == "t1" and p.name != "erin"]
+        for number, user in enumerate(["alice", *users], 7000):
+            company["t1"].ctl("line", "add", number, "--user", user)
+    for name in ("im1", *company.telephony, *company.peers):
+        company[name].run("presencectl cluster backup first.backup --passphrase-file ldap.secret")
+    witnesses = company.names_for(witness="w1")
+    for name in (*company.central, *witnesses, *company.telephony, *company.peers):
+        company.wait_checks(name)
+
+
+class OneNode(Company):
+    def install(self) -> None:
+        self.central, self.telephony = ["im1"], []
+        self.certify("im1")
+        self.follow(manual.commands(INSTALL + "3."))
+        self.site.publish(self.records("im1"))
+
+
 @case
 def a_spokes_user_logs_in_sees_a_call_and_chats_with_the_other_cluster():
     company = company_with(*USUAL)
@@ -158,6 +179,11 @@ def every_cluster_has_the_values_of_setup():
     company.follow(manual.commands(INSTALL + "3.")[:1])  # a repeated setup must not apply it
     changed = company.follow(manual.commands(INSTALL + "Recommended values"), "im1")
     expect(changed == "presence.temporary changed from false to true\n", changed)
+
+
+@case
+def check_is_quiet_in_every_cluster() -> None:
+    expect_quiet_checks(company_with(*USUAL))
 
 
 @case
@@ -229,7 +255,28 @@ def smack_chats_and_survives_its_node():
 @case
 def a_pair_without_a_witness_chats_on_one_node():
     company = company_with()
+    expect_quiet_checks(company)
     fail_over(company, online("slixmpp", "erin"), online("nbxmpp", "ivan"))
+
+
+@case
+def check_is_quiet_on_one_node() -> None:
+    close()
+    with OneNode() as company:
+        expect_quiet_checks(company)
+
+
+@case
+def check_is_quiet_with_one_srv_record_for_the_load_balancer() -> None:
+    company = company_with("im3", "balancer")
+    zones = company.site.zones
+    zones["dns"] = {record for record in zones["dns"] if not re.match("_xmpps?-client", record)}
+    company.site.publish([])
+    problems = company["im1"].problems("dns")
+    company.site.publish(record.replace(STAFF_DOMAIN, domain) for domain in (DOMAIN, STAFF_DOMAIN)
+                         for record in zones["publicdns"] if record.startswith("_xmpp"))
+    expect("does not exist" in problems["dns.clients"], problems)
+    expect_quiet_checks(company)
 
 
 @case
