@@ -116,7 +116,7 @@ static void component_queue_turn(struct message *m, void *owner)
 
     if (q->write)
         loop_drain(q->worker->loop);
-    if (q->write) /* each step may close the queue */
+    if (q->write && !q->worker->is_closing) /* each step may close the queue */
         feed_follow(q->worker, applied);
     if (q->write)
         component_queue_flush(q);

@@ -15,7 +15,6 @@
 #include "node/im/remote/remote_peer.h"
 #include "node/im/remote/remote_presence.h"
 #include "replication/read/read.h"
-#include "replication/replica.h"
 
 /* A worker's state for one remote domain. Entries of removed domains are not freed, because
  * there are few. */
@@ -265,12 +264,7 @@ void remote_domain_take(struct im_worker *w, struct span to, const struct actor_
 
 void remote_domain_answer(struct im_worker *w, struct packet *p)
 {
-    struct actor_msg *n = actor_msg_of_packet(p);
-
-    if (im_realm(w->im, p->to) ==
-        ROUTING_COMPONENT) /* it follows what the request has queued */
-        n->after_index = replica_applied(im_replica(w->im));
-    actor_msg_send(w, n);
+    actor_msg_send(w, actor_msg_of_packet(p));
 }
 
 void remote_domain_relay(struct im_worker *w, uint64_t peer, struct packet *p,
