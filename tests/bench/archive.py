@@ -278,7 +278,8 @@ def part_integrity(options):
     for name, (_, unit) in runs[CURRENT][0].items():
         now, then = (statistics.median(run[name][0] for run in runs[side])
                      for side in (CURRENT, PREVIOUS))
-        ratio(f"{name}, against {PREVIOUS}", now, then, unit, regression.TOLERANCE)
+        limit = regression.TOLERANCE if unit == "s" else 1.1  # a copy, or a message
+        ratio(f"{name}, against {PREVIOUS}", now, then, unit, limit)
 
 
 def part_upgrade(options):
