@@ -105,7 +105,8 @@ static void probe_visit_end(struct message *m)
         probe_tour_return(&t->message);
 }
 
-/* A long busy period outlasts a slow probe. Otherwise each would release all batched output. */
+/* The longer the cluster has been busy, the longer the worker waits for the next probe.
+ * Otherwise one slow probe would release all batched output. */
 static void probe_note_busy(struct im_worker *w, bool has_room_messages)
 {
     struct load_probe *p = &w->probe;

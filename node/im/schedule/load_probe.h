@@ -21,7 +21,7 @@ enum {
     LOAD_PROBE_LIMIT_MS = 250, /* beyond two round trips */
     LOAD_PROBE_LOST_MS = 1000, /* without any answer */
     LOAD_PROBE_BUSY_MS = 40,   /* how long a worker counts as busy after a probe has said so */
-    LOAD_PROBE_LULL_MS = 200,  /* at most so much longer in a long busy period */
+    LOAD_PROBE_LULL_MS = 200,  /* the most that a long busy period adds to that time */
 };
 
 struct load_probe_node {

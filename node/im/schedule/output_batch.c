@@ -10,8 +10,8 @@
 /* As in scheduler.h. A stanza adds 1. */
 enum { BATCH_COST_WRITE = 15, BATCH_COST_STEP = 300 };
 
-/* A burst of more clients takes longer, so each gets its stanzas more slowly. The wait grows
- * with both, or nearly every stanza would have a write of its own. */
+/* The wait grows with the number of sessions and the age of the busy period. In a long burst,
+ * nearly every stanza would otherwise have a write of its own. */
 static uint64_t batch_status_wait_ms(const struct im_worker *w)
 {
     const uint64_t round_ms = hashmap_count(&w->sessions) * 1000 / OUTPUT_BATCH_WRITE_RATE;
@@ -70,7 +70,7 @@ static void batch_step(struct scheduler_task *task)
         cost += BATCH_COST_WRITE + MIN(s->outbound.backlog.count, OUTPUT_BATCH_STANZAS);
         const uint64_t waited_ms = im_worker_now_ms(w) - s->batch.since_ms;
         session_output_pump(s);
-        /* No other write follows soon that the request could share. */
+        /* After a long wait, <r/> shares this write instead of needing its own. */
         if (waited_ms >= 2ULL * OUTPUT_BATCH_WAIT_MS &&
             s->batch.written_ms == im_worker_now_ms(w) && !s->is_ending && s->frontend &&
             s->frontend->request_ack)

@@ -26,7 +26,7 @@ enum {
     OUTPUT_BATCH_STANZAS = 64,   /* a session's backlog that waits no longer */
     OUTPUT_BATCH_WAIT_MS = 1000,
     OUTPUT_BATCH_WAIT_MAX_MS = 10000,
-    OUTPUT_BATCH_WRITE_RATE = 400, /* a second, in a long busy period */
+    OUTPUT_BATCH_WRITE_RATE = 400, /* batches a second, in a long busy period */
     OUTPUT_BATCH_MESSAGE_WAIT_MS = 250,
 };
 
