@@ -10,14 +10,17 @@
 /* As in scheduler.h. A stanza adds 1. */
 enum { BATCH_COST_WRITE = 15, BATCH_COST_STEP = 300 };
 
-/* The wait grows with the number of sessions and the age of the busy period. In a long burst,
- * nearly every stanza would otherwise have a write of its own. */
-static uint64_t batch_status_wait_ms(const struct im_worker *w)
+uint64_t output_batch_status_wait_ms(uint64_t session_count, uint64_t busy_ms)
 {
-    const uint64_t round_ms = hashmap_count(&w->sessions) * 1000 / OUTPUT_BATCH_WRITE_RATE;
-    const uint64_t wait_ms = MIN(round_ms, im_worker_now_ms(w) - w->probe.busy_since_ms);
+    const uint64_t wait_ms = MIN(session_count * 1000 / OUTPUT_BATCH_WRITE_RATE, busy_ms);
     return wait_ms < OUTPUT_BATCH_WAIT_MS ? OUTPUT_BATCH_WAIT_MS
                                           : MIN(wait_ms, OUTPUT_BATCH_WAIT_MAX_MS);
+}
+
+static uint64_t batch_status_wait_ms(const struct im_worker *w)
+{
+    return output_batch_status_wait_ms(hashmap_count(&w->sessions),
+                                       im_worker_now_ms(w) - w->probe.busy_since_ms);
 }
 
 /* How long such output may wait now. */

@@ -68,3 +68,7 @@ void output_batch_forget(struct session *s);
 
 /* A stanza was written to the session. */
 void output_batch_wrote(struct session *s);
+
+/* How long a status may wait on a worker that has been busy for busy_ms. The wait grows with
+ * both arguments. In a long burst, nearly every stanza would otherwise have its own write. */
+uint64_t output_batch_status_wait_ms(uint64_t session_count, uint64_t busy_ms);

@@ -126,9 +126,20 @@ static void an_acknowledgement_does_not_end_the_batch(void **state)
     assert_int_equal(session_sent(s), sent);
 }
 
+static void a_status_waits_longer_only_in_a_long_burst_of_many_sessions(void **state)
+{
+    (void)state;
+    assert_int_equal(output_batch_status_wait_ms(100, 60000), 1000);
+    assert_int_equal(output_batch_status_wait_ms(12000, 0), 1000);
+    assert_int_equal(output_batch_status_wait_ms(12000, 3000), 3000);
+    assert_int_equal(output_batch_status_wait_ms(2000, 60000), 5000);
+    assert_int_equal(output_batch_status_wait_ms(12000, 60000), 10000);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_status_waits_longer_only_in_a_long_burst_of_many_sessions),
         cmocka_unit_test_setup_teardown(an_acknowledgement_does_not_end_the_batch,
                                         imcluster_setup, imcluster_teardown),
         cmocka_unit_test_setup_teardown(a_quiet_worker_needs_no_probe, imcluster_setup,
