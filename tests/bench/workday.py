@@ -75,7 +75,9 @@ def started(
             return Load(place, machine.CORES)
 
         if side == "ejabberd":
-            cluster: Any = EjabberdCluster(place, "mnesia", 3, group, EJABBERD_MODULES)
+            # Mnesia's archive slows down as it grows, until it cannot keep up with the bystanders.
+            storage = "pg" if has_rooms else "mnesia"
+            cluster: Any = EjabberdCluster(place, storage, 3, group, EJABBERD_MODULES)
             cluster.load = Load(place, machine.CORES)
         else:
             build = options.build

@@ -321,6 +321,8 @@ static int bursts_measure(struct load_world *w, const struct bursts_kind *kind, 
     for (uint32_t i = 0; i < w->client_count; i++) {
         wrong += !bursts_is_settled(w, i);
         without_items += !bursts_has_items(w, i);
+        /* The next burst neither awaits nor counts the missing items again. */
+        b->clients[i].event_count = LOAD_DAY_PEP_NODES * w->options->group;
     }
     (void)printf("{\"operations\": %u, \"resumed\": %u, \"seconds\": %.3f, \"stanzas\": %llu, "
                  "\"wrong\": %u, \"without_items\": %u, \"failed\": %llu}\n",
