@@ -50,6 +50,16 @@ static uint32_t views_number(struct span text)
     return number;
 }
 
+static uint16_t views_status(struct span presence)
+{
+    if (load_scan_attribute(presence, "type").size)
+        return 0;
+    struct span status = load_scan_inner(presence, "status");
+    while (status.size && load_scan_attribute(status, "code").size) /* XEP-0045 status codes */
+        status = load_scan_inner(status, "status");
+    return (uint16_t)views_number(load_scan_text(status));
+}
+
 bool load_views_note(struct load_views *v, uint32_t client, struct span presence)
 {
     const struct load_options *o = v->world->options;
@@ -58,10 +68,7 @@ bool load_views_note(struct load_views *v, uint32_t client, struct span presence
     const bool is_room = span_has_prefix(from, SPAN("b"));
     const uint32_t sender =
         views_number(is_room ? span_from(from, span_index(from, '/') + 1) : from) - o->first;
-    const uint16_t status =
-        load_scan_attribute(presence, "type").size
-            ? 0
-            : (uint16_t)views_number(load_scan_text(load_scan_inner(presence, "status")));
+    const uint16_t status = views_status(presence);
 
     if (!is_room) {
         c->contacts[sender % o->group] = status;
