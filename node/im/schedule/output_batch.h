@@ -70,5 +70,6 @@ void output_batch_forget(struct session *s);
 void output_batch_wrote(struct session *s);
 
 /* How long a status may wait on a worker that has been busy for busy_ms. The wait grows with
- * both arguments. In a long burst, nearly every stanza would otherwise have its own write. */
+ * both arguments, from OUTPUT_BATCH_WAIT_MS to OUTPUT_BATCH_WAIT_MAX_MS. In a long burst,
+ * nearly every stanza would otherwise have its own write. */
 uint64_t output_batch_status_wait_ms(uint64_t session_count, uint64_t busy_ms);
