@@ -84,7 +84,8 @@ static void watcher_release_group(struct watcher_group *g)
 static unsigned watcher_follow_move(struct watcher *w)
 {
     const struct watcher_group *g = w->group; /* it is being iterated, and so stays */
-    const struct im *im = g->hub->im;
+    struct im_hub *hub = g->hub;
+    const struct im *im = hub->im;
     const struct span presentity = watcher_presentity(w);
 
     if (w->permission != WATCHER_NO_USER || !w->subscriber.size ||
@@ -95,7 +96,7 @@ static unsigned watcher_follow_move(struct watcher *w)
         return 0;
     watcher_stop(w);
     w->is_resumed = w->has_moved = true;
-    watcher_start(g->hub, w, presentity);
+    watcher_start(hub, w, presentity);
     return WATCHER_CHANGED_PERMISSION | WATCHER_CHANGED_STATE;
 }
 

@@ -16,9 +16,8 @@ enum { MAM_QUERY_IDS_MAX = 100 }; /* per query; the maximum page size */
 
 struct mam_query {
     struct span query_id; /* echoed in the results; SPAN_NONE when absent */
-    bool has_with;
+    bool has_with, has_from;
     struct address with; /* prepared */
-    bool has_from;
     struct address from; /* the sender; prepared */
     struct span words;   /* XEP-0431; empty when absent */
     bool has_start, has_end;
