@@ -303,6 +303,7 @@ static bool audit_matches(const Admin__ListAuditRecordsRequest *request, const a
 static audit_record audit_visible(const struct audit_search *s, const audit_record *stored)
 {
     audit_record r = *stored;
+    /* With span_text(), the path analyzer would assume that the method can be NULL. */
     const struct span method = span_of(r.method, strlen(r.method));
     if (!s->sees_criteria && span_has_prefix(method, SPAN("ComplianceService/")))
         r.request = r.users = r.message = UNCONST("");

@@ -75,7 +75,7 @@ def started(
             return Load(place, machine.CORES)
 
         if side == "ejabberd":
-            # Mnesia's archive slows down as it grows, until it cannot keep up with the bystanders.
+            # On Mnesia, the bystanders' messages are still queued long after a burst has ended.
             storage = "pg" if has_rooms else "mnesia"
             cluster: Any = EjabberdCluster(place, storage, 3, group, EJABBERD_MODULES)
             cluster.load = Load(place, machine.CORES)

@@ -75,7 +75,7 @@ bool load_views_note(struct load_views *v, uint32_t client, struct span presence
         return sender / o->group == client / o->group;
     }
     const uint32_t number = views_number(from), layer = number % LOAD_DAY_ROOMS;
-    if (!memchr(from.ptr, '/', from.size)) /* the room itself announces its avatar */
+    if (!memchr(from.ptr, '/', from.size)) /* the presence of the room itself */
         return c->rooms[layer] == number;
     if (sender >= v->world->client_count)
         return false;
