@@ -114,6 +114,7 @@ def hang_one_of_a_pair(is_leader):
             # A message that was under way when the quorum went may repeat under its ID.
             unconfirmed = {text for one in chat.all for text in one.sent}
             wait_reported(made, sick, HUNG, made.nodes)
+            chat.all[0].delays_acks = True  # until the quorum is back
             wait_moved(chat, sick)
             print(f"# every client chats again after {time.monotonic() - began:.1f} s")
             expect(time.monotonic() - began < PROMISED_S + 5, "a login hung", healthy.tail())
@@ -124,6 +125,7 @@ def hang_one_of_a_pair(is_leader):
             end_hang(sick)
             made.wait_well()
             wait_for("readiness", lambda: http_status(sick, ADMIN_PORT, "/readyz") == 200, LIMIT_S)
+            chat.all[0].delays_acks = False
             expect_no_repeats(chat, unconfirmed)
 
 

@@ -41,6 +41,7 @@ class Chatter(threading.Thread):
         self.handled = 0  # the server's count
         self.sent, self.acknowledged, self.received, self.refused = [], 0, [], []
         self.is_silent, self.is_leaving = threading.Event(), threading.Event()
+        self.delays_acks, self.ack_request = False, None
 
     def send(self, stanza, text=None):
         self.unacknowledged.append((stanza, text))
@@ -53,6 +54,7 @@ class Chatter(threading.Thread):
 
     def connect(self):
         self.wire = Wire(random.choice(self.nodes), is_direct=True, limit_s=LIMIT_S)
+        self.ack_request = None
         self.wire.login(self.user)
         answer = self.wire.resume(self.sm_id, self.received_count) if self.sm_id else None
         if answer is not None and answer.get("h"):
@@ -67,6 +69,9 @@ class Chatter(threading.Thread):
                        f"<r xmlns='{SM_NS}'/>")
 
     def listen(self, limit_s):
+        if self.ack_request is not None and not self.delays_acks:
+            self.wire.answer(self.ack_request)
+            self.ack_request = None
         try:
             kind, element = self.wire.event(limit_s)
         except TimeoutError:
@@ -76,8 +81,9 @@ class Chatter(threading.Thread):
         if kind != "element" or element.tag == STREAM + "error":
             raise Ended()
         self.received_count = self.wire.received
-        self.wire.answer(element)
-        if element.tag == SM + "a":
+        if element.tag == SM + "r":
+            self.ack_request = element
+        elif element.tag == SM + "a":
             self.acknowledge(int(element.get("h")))
         elif element.tag == CLIENT + "message" and element.get("type") == "error":
             self.refused.append(element.get("id"))

@@ -81,20 +81,25 @@ static bool early_delivery_is_from_former(const struct im_worker *w, const struc
 }
 
 /* A message that was in flight when the quorum went is committed when it returns. Meanwhile its
- * sender may have resent it from a new session, and the client has that copy. */
+ * sender may have resent it from a new session, and the client has that copy. Until the client
+ * confirms the copy, both the feed and the inbox can offer the stored message. */
 static struct early_delivery_copy *early_delivery_resent(const struct session *s,
                                                          const struct packet *p)
 {
     const uint64_t content = hashmap_count(&s->early.copies) ? early_delivery_content(p) : 0;
+    struct early_delivery_copy *found = NULL;
     void *value = NULL;
     for (size_t position = 0;
          content && hashmap_next(&s->early.copies, &position, NULL, &value);) {
         struct early_delivery_copy *copy = value;
-        if (copy->content == content && !copy->row &&
-            early_delivery_is_from_former(s->worker, p, copy))
+        if (copy->content != content)
+            continue;
+        if (copy->row == p->index)
             return copy;
+        if (!found && !copy->row && early_delivery_is_from_former(s->worker, p, copy))
+            found = copy;
     }
-    return NULL;
+    return found;
 }
 
 /* Whether the log has the sender's stanza n. With is_end_enough, also if it never will: the
