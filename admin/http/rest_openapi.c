@@ -60,7 +60,7 @@ static void rest_openapi_omit_defaults(json_t *operation, json_t *schemas)
     json_t *body = json_object_get(json_object_get(content, "application/json"), "schema");
     const char *former = json_string_value(json_object_get(body, "$ref"));
     const json_t *whole = former ? json_object_get(schemas, strrchr(former, '/') + 1) : NULL;
-    if (!json_object_get(whole, "x-kind"))
+    if (!whole || !json_object_get(whole, "x-kind"))
         return;
     json_t *schema = json_deep_copy(whole), *properties = json_object_get(schema, "properties");
     for (void *at = json_object_iter(properties); at;

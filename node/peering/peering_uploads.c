@@ -283,7 +283,7 @@ void peering_uploads_handle(struct peering_uploads *uploads, struct rpc_call *ca
     const Link__FileLabel *label = job.is_copy ? RPC_CALL_REQUEST(call, Link__FileLabel) : NULL;
     const Link__FileRequest *read =
         job.is_copy ? NULL : RPC_CALL_REQUEST(call, Link__FileRequest);
-    const char *id = label ? label->id : read->id;
+    const char *id = job.is_copy ? label->id : read->id;
 
     if (!file_store_is_id(span_text(id)) ||
         (label && file_service_label(label, &job.wanted) < 0)) {

@@ -2,6 +2,8 @@
 /* Two stores act as peer clusters. The test delivers each one's queue to the other. */
 #include "tests/support/unit.h"
 
+#include <assert.h>
+
 #include "replication/read/read_archive.h"
 #include "tests/support/store_peer.h"
 
@@ -149,6 +151,7 @@ static void a_peer_can_send_only_from_its_own_users(void **state)
     (void)state;
     (void)write_to_grace();
     Peering__Item *item = queued(&east).items[0];
+    assert(item);
     item->stanza->from = store_text(&east, GRACE);
     assert_string_equal(store_peer_receive(&west, PEER, item, 0).reason, "not-home");
     assert_int_equal(waiting(&west, GRACE), 0);
