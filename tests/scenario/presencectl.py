@@ -379,7 +379,9 @@ def import_large_file():
     rows = [f"odd{i},{'p' * 900}x{i}" for i in range(2, 1402)]
     rows[7] = "odd9," + "p" * 3_000_000
     file.write_text("\n".join(rows))
+    ctl(OK, "setting", "set", "auth.iterations", "4096")
     ctl(REFUSED, "user", "import", file, says="1399 users created, 1 refused")
+    ctl(OK, "setting", "set", "auth.iterations", "10000")
 
 
 @case

@@ -205,15 +205,15 @@ def a_reload_keeps_announcements_and_receipts() -> None:
 
 @case
 def reading_is_as_private_as_the_status() -> None:
-    pia, quinn = users("pia", "quinn")
-    sender, phone = signed_in(node(), "quinn"), signed_in(node(), "pia")
+    petra, quinn = users("petra", "quinn")
+    sender, phone = signed_in(node(), "quinn"), signed_in(node(), "petra")
     node().ctl("setting", "set", "presence.temporary", "false")
     try:
-        with page_of("pia") as page:
-            sender.send(f"<message to='{pia}' type='chat' id='1'><body>There?</body></message>")
+        with page_of("petra") as page:
+            sender.send(f"<message to='{petra}' type='chat' id='1'><body>There?</body></message>")
             chat.open_listed(page, quinn)
             wait_for("the position", lambda: inbox.unread(phone)[quinn] == 0, 60)
-            expect("read" not in inbox.entry(sender, pia), "the sender sees the position")
+            expect("read" not in inbox.entry(sender, petra), "the sender sees the position")
     finally:
         node().ctl("setting", "set", "presence.temporary", "true")
 
