@@ -2,6 +2,7 @@
 #include "admin/system/admin_dns.h"
 
 #include <arpa/inet.h>
+#include <stdio.h>
 
 #include "base/net/uds_srv_check.h"
 #include "base/util/cleanup.h"
@@ -251,6 +252,31 @@ static void dns_add_edge(struct dns_list *list, const struct directory_domain_li
     }
 }
 
+/* A node stores its address for clients a moment after it has entered the cluster. */
+static void dns_include_self(const struct services_context *services, struct redirect *s)
+{
+    const struct node_config *config = services->node;
+    const struct node_config_listener *plain = &config->listeners.xmpp,
+                                      *direct = &config->listeners.xmpps;
+    const char *address = node_config_client_address(config);
+    READ_OWNED Store__NodeRow *row = NULL;
+    struct replica_status status;
+
+    replica_status(services->replica, &status);
+    for (size_t i = 0; i < s->count; i++)
+        if (s->nodes[i].id == status.node_id)
+            return;
+    if (!address[0] || s->count == PLACEMENT_NODES_MAX ||
+        read_node(replica_view(services->replica), status.node_id, &row) < 1 || row->is_removed)
+        return;
+    struct redirect_node *node = &s->nodes[s->count++];
+    *node = (struct redirect_node){.id = status.node_id,
+                                   .port = plain->is_enabled ? (uint16_t)plain->port : 0,
+                                   .tls_port = direct->is_enabled ? (uint16_t)direct->port : 0};
+    (void)snprintf(node->name, sizeof(node->name), "%.63s", row->name);
+    (void)snprintf(node->address, sizeof(node->address), "%.253s", address);
+}
+
 static void admin_dns_list(struct rpc_call *call, const Admin__ListDnsRequest *request)
 {
     struct dns_list list = {.call = call, .domain = directory_account_domain(call)};
@@ -274,6 +300,8 @@ static void admin_dns_list(struct rpc_call *call, const Admin__ListDnsRequest *r
     const struct admin_dns_uds uds = admin_dns_uds_hosts(services, &call->arena);
     if (services->node->kind == NODE_CONFIG_TELEPHONY)
         s.count = 0;
+    else
+        dns_include_self(services, &s);
     struct cluster_settings settings;
     cluster_settings_get(&settings, replica_view(services->replica));
     for (size_t i = 0; i < domains.count; i++) {

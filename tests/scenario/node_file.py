@@ -108,6 +108,7 @@ def host_name_and_dual_stack():
         expect(check(node, printed, "--print-config")[1] == printed, printed)
         node.start_blank()
         node.ctl("cluster", "init", "--domain", DOMAIN)
+        zone = node.ctl("dns").stdout
         wait_for("service", node.serves)
         for address in ("127.0.0.1", "::1"):
             def answers(address=address):
@@ -119,9 +120,9 @@ def host_name_and_dual_stack():
                     return b"stream" in client.recv(1000)
                 return False
             wait_for(f"stream at {address}", answers)
-        wait_for("AAAA record",
-                 lambda: f"localhost.{DOMAIN}. 3600 IN AAAA ::1" in node.ctl("dns").stdout)
-        expect("IN A localhost" not in node.ctl("dns").stdout, "a name in an A record")
+        expect(f"localhost.{DOMAIN}. 3600 IN AAAA ::1" in zone, "right after init:", zone)
+        expect("IN A localhost" not in zone, "a name in an A record")
+        expect(node.ctl("dns").stdout == zone, "the records have changed since init:", zone)
 
 
 @case
