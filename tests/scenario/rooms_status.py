@@ -8,14 +8,17 @@ import pathlib
 import random
 import sys
 import time
+from contextlib import closing
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 from cases import case, expect, wait_for
 from clusterwork import close, cluster, online, resume
+from network import Network
 from occupant import MUC, administrate, create, entered, hear, nick, say, told
 from people import bodies, state
 from room_roamer import open_room, room_faults
+from server import Cluster
 from sip_site import metric
 from wire import CLIENT, SM, SM_NS, show
 
@@ -25,9 +28,9 @@ ALICE_STANZAS = 2  # with which occupied_room() creates the room
 BACKGROUND = 8  # entries that a cluster may commit meanwhile for other reasons
 
 
-def occupied_room():
+def occupied_room(nodes=None):
     """Alice, Bob and Carol, each at another node."""
-    nodes = sorted(cluster().nodes, key=lambda n: n.name)
+    nodes = nodes or sorted(cluster().nodes, key=lambda n: n.name)
     names = ("alice", "bob", "carol")
     wires = [online(node, name, "s") for node, name in zip(nodes, names, strict=True)]
     room = create(wires[0], "alice")
@@ -211,9 +214,32 @@ def a_shared_nickname_shows_the_last_status_of_any_device():
     entered(phone, room, "bob")
     for wire, text in ((bob, "back"), (phone, "away"), (bob, "back")):
         set_status(wire, room, "bob", text)
-        alice.until(lambda e, text=text: status_of(e) == text)
+        for occupant in (alice, bob, phone):  # otherwise two statuses are concurrent
+            occupant.until(lambda e, text=text: status_of(e) == text)
     for wire in (alice, bob, carol, phone):
         wire.leave()
+
+
+@case
+def a_status_follows_the_join_of_another_device_on_a_node_that_lags():
+    with closing(Network()) as network, closing(Cluster(3, network=network)) as made:
+        made.nodes[0].add_users("alice", "bob", "carol")
+        made.wait_well()
+        (slow, _, leader), room, (alice, bob, carol) = occupied_room(
+            [*made.followers(), made.leader()])
+        phone = online(leader, "bob", "phone")
+        network.cut_data(leader.address, slow.address)
+        entered(phone, room, "bob")
+        told(bob, room, "bob")
+        set_status(bob, room, "bob", "lunch")
+        carol.until(lambda e: status_of(e) == "lunch")
+        network.heal()
+        alice.until(lambda e: status_of(e) == "lunch")
+        say(carol, room, "end")
+        later = [e for e in until_text(alice, "end") if e.get("from") == f"{room}/bob"]
+        expect(not later, "the status was replaced:", *map(show, later))
+        for wire in (alice, bob, carol, phone):
+            wire.leave()
 
 
 @case

@@ -227,6 +227,9 @@ static bool room_status_show(struct session *s, uint64_t n, struct span room,
     e.epoch = s->live.epoch;
     e.version = ++s->live.version;
     e.after = MAX(row->changed, s->live.last_put);
+    /* On a node that lags, the other session's join would otherwise replace the status. */
+    if (room_status_shares_nick(w, room, row))
+        e.after = MAX(e.after, occupancy_find_room(w, room)->last_event);
     Live__RoomStatus note = room_table_note(session_info_id(s), &e);
     live_send_room_status(s, n, &note, e.after);
     return room_status_keep(w, session_info_id(s), e);
