@@ -92,6 +92,10 @@ struct service_stanza {
     enum service_stanza_kind kind;
     size_t number; /* of the message or presence; for a block see service_block.c */
     uint64_t last_sent_us;
+    /* The node that got it last, if its cluster thread then hung beyond HOLD_QUEUE_EARLIER_MS.
+     */
+    const struct service_node *hung_node;
+    uint64_t hung_until_us;
 };
 
 /* One device's view of another device's presence. */
@@ -122,18 +126,19 @@ struct service_device {
     uint64_t answered;
     struct service_stanza *open; /* the unacknowledged stanzas: sent - acked of them */
     size_t open_count, open_capacity;
-    uint64_t acked_stored;    /* count at the last acknowledged persistent message */
-    uint64_t acked_us;        /* when it sent its last acknowledged stanza */
-    uint64_t shown_n;         /* count at the last acknowledged presence */
-    uint64_t shown_us;        /* when that presence was sent */
-    bool is_shown_alone;      /* sent in a partition, so maybe only one node has it */
-    bool is_doubted;          /* its node lacks that presence, so it must resend */
-    uint64_t presence;        /* counts the presence updates it sent */
-    bool is_available;        /* according to its last presence */
-    uint64_t available_since; /* since when availability is acked; or UINT64_MAX */
-    uint64_t available_n;     /* the stanza whose ack sets available_since */
-    uint64_t gone_session;    /* last session in which it went unavailable */
-    uint64_t missed_session;  /* session in which it was wrongly shown as offline */
+    uint64_t acked_stored;         /* count at the last acknowledged persistent message */
+    uint64_t acked_us;             /* when it sent its last acknowledged stanza */
+    uint64_t shown_n;              /* count at the last acknowledged presence */
+    uint64_t shown_us;             /* when that presence was sent */
+    bool is_shown_alone;           /* sent in a partition, so maybe only one node has it */
+    struct service_stanza overdue; /* a message that stopped waiting for that presence */
+    bool is_doubted;               /* its node lacks that presence, so it must resend */
+    uint64_t presence;             /* counts the presence updates it sent */
+    bool is_available;             /* according to its last presence */
+    uint64_t available_since;      /* since when availability is acked; or UINT64_MAX */
+    uint64_t available_n;          /* the stanza whose ack sets available_since */
+    uint64_t gone_session;         /* last session in which it went unavailable */
+    uint64_t missed_session;       /* session in which it was wrongly shown as offline */
     struct service_view views[SERVICE_DEVICES];
     size_t last_message[SERVICE_DEVICES]; /* highest number from each device; 0: none */
 };
@@ -311,6 +316,10 @@ void service_doubt(struct service_device *d, uint64_t presence_n);
 bool service_doubt_allows_h(const struct service_device *d, uint64_t h);
 /* Whether the network was partitioned at any time since since_us, or shortly before. */
 bool service_doubt_was_partitioned(const struct service *s, uint64_t since_us);
+/* Records whether the device's node hangs as the stanza is sent. */
+void service_doubt_note_hang(const struct service_device *d, struct service_stanza *stanza);
+/* The message that stopped waiting for the presence open[i]; without one, hung_node is NULL. */
+struct service_stanza service_doubt_find_overdue(const struct service_device *d, size_t i);
 
 /* ---- service_fault.c -------------------------------------------------------------------- */
 

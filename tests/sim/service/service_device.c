@@ -37,12 +37,13 @@ static void device_leave(struct service_device *d)
 
 /* ---- Sending ---------------------------------------------------------------------------- */
 
-static void device_transmit(struct service_device *d, const struct service_stanza *stanza)
+static void device_transmit(struct service_device *d, struct service_stanza *stanza)
 {
     static const enum service_event events[] = {
         [SERVICE_MESSAGE] = SERVICE_UP_MESSAGE, [SERVICE_CHAT_STATE] = SERVICE_UP_MESSAGE,
         [SERVICE_RECEIPT] = SERVICE_UP_MESSAGE, [SERVICE_PRESENCE] = SERVICE_UP_PRESENCE,
         [SERVICE_GONE] = SERVICE_UP_GONE,       [SERVICE_BLOCK] = SERVICE_UP_BLOCK};
+    service_doubt_note_hang(d, stanza);
     service_stream_send_up(d->stream, events[stanza->kind], stanza->number);
 }
 
@@ -52,7 +53,8 @@ void service_device_send(struct service_device *d, enum service_stanza_kind kind
         d->open_capacity = d->open_capacity ? d->open_capacity * 2 : 16;
         d->open = mem_resized(d->open, d->open_capacity, sizeof(*d->open));
     }
-    d->open[d->open_count++] = (struct service_stanza){kind, number, d->service->clock.now_us};
+    d->open[d->open_count++] = (struct service_stanza){
+        .kind = kind, .number = number, .last_sent_us = d->service->clock.now_us};
     d->sent++;
     device_transmit(d, &d->open[d->open_count - 1]);
 }
@@ -141,6 +143,7 @@ static void device_acked(struct service_device *d, uint64_t h)
             d->shown_n = d->acked + i + 1;
             d->shown_us = d->open[i].last_sent_us;
             d->is_shown_alone = service_doubt_was_partitioned(s, d->shown_us);
+            d->overdue = service_doubt_find_overdue(d, i);
         }
     }
     memmove(d->open, d->open + count, (d->open_count - count) * sizeof(*d->open));
