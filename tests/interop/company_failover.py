@@ -116,6 +116,7 @@ def suffer(company, chat, fault, name, duration_s):
     with fault(company, company[name]):
         in_force = time.monotonic()
         if duration_s in (UNTIL_BACK, LONG_S):
+            chat.expect_disconnected(cut_off, in_force)
             chat.expect_back(began)
             if fault in PLANNED or len(voters(company)) > 2:
                 chat.expect_in_room(in_force)

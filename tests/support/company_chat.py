@@ -163,6 +163,16 @@ class Chat:
     def last_retry(self, since):
         return max([since, *(tried for one in self.clients for tried, _ in retries(one, since))])
 
+    def expect_disconnected(self, clients, fault_time):
+        """A partitioned node serves its clients for some seconds, so they seem to be back."""
+        def connected():
+            for client in clients:
+                if not any(event[0] == "offline" and at > fault_time
+                           for event, at in zip(client.events, client.times, strict=False)):
+                    yield f"{client.library} is still on the partitioned node"
+
+        self.wait(connected, fault_time + PROMISED_S)
+
     def expect_back(self, fault_time):
         """Returns the longest time from a client's own retry to its session, and its library."""
         now = time.monotonic()
