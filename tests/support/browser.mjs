@@ -15,8 +15,12 @@ const browser = await (isFirefox ? firefox.launch({ executablePath, channel: "mo
          "--disable-component-update", "--disable-sync", ...process.argv.slice(4)],
 }));
 const pages = [];
-// Failed connections, the service worker of an untrusted site, and the icon that Firefox seeks for a page without one.
-const EXPECTED = /^(Failed to load resource|An SSL certificate error occurred when fetching the script|WebSocket connection to|Firefox can’t establish|The connection to wss:)|\/favicon\.ico /;
+// Failed connections, and the icon that Firefox seeks for a page without one.
+const EXPECTED = /^(Failed to load resource|WebSocket connection to|Firefox can’t establish|The connection to wss:)|\/favicon\.ico /;
+// An untrusted site gets no service worker. Chromium names the certificate, unless the connection fails first.
+const NO_WORKER = /^An (SSL certificate|unknown) error occurred when fetching the script/;
+const isTrusted = process.argv.includes("--ignore-certificate-errors");
+const isExpected = (text) => EXPECTED.test(text) || (!isTrusted && NO_WORKER.test(text));
 
 async function addPage(context, url) {
   const page = await context.newPage();
@@ -25,9 +29,9 @@ async function addPage(context, url) {
   page.hosts = new Set();
   page.on("request", (request) => page.hosts.add(new URL(request.url()).host));
   page.on("websocket", (socket) => page.hosts.add(new URL(socket.url()).host));
-  page.on("pageerror", (error) => EXPECTED.test(error.message) || page.errors.push(error.message));
+  page.on("pageerror", (error) => isExpected(error.message) || page.errors.push(error.message));
   page.on("console", (message) => { // includes violations of the content security policy
-    if (message.type() === "error" && !EXPECTED.test(message.text()))
+    if (message.type() === "error" && !isExpected(message.text()))
       page.errors.push(message.text());
   });
   await page.goto(url);
