@@ -219,6 +219,9 @@ def announcements():
     heard(old, "pie")
     old.leave()
     old = arrive(later)  # once is enough
+    # An announcement reaches only the sessions whose presence the server has already handled.
+    first = old.until(lambda e: e.tag == CLIENT + "message" or e.get("from") == old.jid)
+    expect(first.tag == CLIENT + "presence", show(first))
     done(run(wire, "announce", announcement="fence"))
     heard(old, "fence")
     heard(reader, "fence")
