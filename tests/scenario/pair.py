@@ -297,7 +297,9 @@ def a_crash_costs_no_room():
     with losing_quorum(survivor):
         lost.kill()
 
-    alice, bob = (bind_after_refusal(survivor, *one) for one in zip(names, former, strict=True))
+    alice = bind_after_refusal(survivor, names[0], former[0])
+    sees(alice, alice.jid)  # only an available session receives the end of Bob's old session
+    bob = bind_after_refusal(survivor, names[1], former[1])
     sees(alice, former[1].jid, kind="unavailable")
     expect((body := next_body(bob)) == "not read", body)
     join(alice, f"{room}/alice")
