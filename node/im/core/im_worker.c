@@ -31,7 +31,7 @@ void im_worker_count(struct im_worker *w, enum im_gauge which, int change)
 
 void im_worker_settled(struct im_worker *w)
 {
-    if (!w->is_closing || w->pending || w->is_closed)
+    if (!w->is_closing || w->pending || w->progress.refused || w->is_closed)
         return;
     w->is_closed = true;
     loop_at_turn_end(w->loop, &w->closing);

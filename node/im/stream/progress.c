@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/event/loop.h"
+#include "base/sys/faults.h"
 #include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
@@ -325,7 +326,8 @@ static void progress_propose(struct progress_batch *b)
     b->proposal.home = w->loop;
     b->proposal.answered = progress_answered;
     w->pending++;
-    const int rc = replica_propose(im_replica(w->im), &b->proposal);
+    const int rc =
+        FAULT("progress.propose") ? ERR_FULL : replica_propose(im_replica(w->im), &b->proposal);
     if (rc < 0) {
         b->proposal.rc = rc;
         progress_answered(&b->proposal, NULL);

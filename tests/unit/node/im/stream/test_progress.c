@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Safe counts that are acknowledged from the session mirrors, without a log entry, on three
  * nodes. */
+#include "base/sys/faults.h"
 #include "node/im/core/im_worker.h"
 #include "node/im/core/session_state.h"
 #include "node/im/stream/progress.h"
@@ -106,6 +107,18 @@ static void an_ended_session_keeps_its_acknowledged_count(void **state)
     IMWORLD_UNTIL(&t->c.nodes[N1], stored_h(t, &t->b) == 2);
 }
 
+static void a_stopping_node_repeats_a_refused_update(void **state)
+{
+    struct test *t = *state;
+    show_twice(t);
+    assert_int_equal(faults_arm("progress.propose", 1, 3), 0);
+    imworld_close_workers(&t->c.nodes[N2]);
+    const uint64_t attempts = faults_passed("progress.propose");
+    faults_reset();
+    assert_int_equal(stored_h(t, &t->b), 2);
+    assert_int_equal(attempts, 4);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -118,6 +131,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_node_without_the_mirror_needs_the_log,
                                         imcluster_setup, imcluster_teardown),
         cmocka_unit_test_setup_teardown(an_ended_session_keeps_its_acknowledged_count,
+                                        imcluster_setup, imcluster_teardown),
+        cmocka_unit_test_setup_teardown(a_stopping_node_repeats_a_refused_update,
                                         imcluster_setup, imcluster_teardown),
         cmocka_unit_test_setup_teardown(an_older_node_needs_the_log, imcluster_setup_upgrading,
                                         imcluster_teardown),
