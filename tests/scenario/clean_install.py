@@ -480,6 +480,8 @@ def the_manual_leads_to_a_chat_and_to_three_nodes():
         first_chat(admin, "bookworm")
         admin.install("im2", "bookworm", 4)
         admin.install("im3", "trixie", 4)
+        wait_for("every node's health report", lambda: all(
+            root.succeeds("presencectl cluster status") for root in admin.roots.values()))
         # No server has the test's domain, and backups follow in the production checklist.
         admin.roots["im1"].run(f"presencectl setting set check.ignored_hosts {DOMAIN}; "
                                "presencectl setting set backup.warning_days 0")

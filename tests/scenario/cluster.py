@@ -66,8 +66,7 @@ def one_two_three():
     says(joined, OK, "n2 is ready", "failover is not automatic")
     second.is_formed = True
     second.wait_clients()
-    # The first node shows the second's last health report, which can be a second old.
-    wait_for("n2's report on n1", lambda: not made.status(first).get("isDegraded"), 5)
+    made.wait_well(5)  # each node shows the other's last health report, up to a second old
     for node in made.nodes:
         says(node.ctl("cluster", "status"), OK, "failover is not automatic", "add a third node")
         says(node.ctl("check", "raft", "--strict", may_fail=True), DEGRADED,
