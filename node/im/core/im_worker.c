@@ -4,6 +4,7 @@
 #include "base/event/loop.h"
 #include "base/sys/metric.h"
 #include "base/sys/monoclock.h"
+#include "base/util/err.h"
 #include "node/im/core/user.h"
 #include "replication/read/read_node.h"
 
@@ -35,6 +36,11 @@ void im_worker_settled(struct im_worker *w)
         return;
     w->is_closed = true;
     loop_at_turn_end(w->loop, &w->closing);
+}
+
+bool im_worker_retries(const struct im_worker *w, int rc)
+{
+    return w->is_closing ? rc == ERR_FULL || rc == ERR_UNKNOWN : rc < 0 && rc != ERR_CLOSED;
 }
 
 bool im_worker_reaches(const struct im_worker *w, struct span address)

@@ -118,6 +118,9 @@ struct im_worker {
 
 /* Call when a pending operation finishes; this may complete the shutdown. */
 void im_worker_settled(struct im_worker *w);
+/* Whether to repeat a proposal that was answered with rc. A stopping worker waits neither for a
+ * leader nor for disk space. */
+bool im_worker_retries(const struct im_worker *w, int rc);
 uint64_t im_worker_now_ms(const struct im_worker *w);
 
 /* Changes this worker's share of a gauge. */

@@ -81,10 +81,8 @@ static void session_teardown_answered(struct proposal *p, void *owner)
 {
     (void)owner;
     struct session *s = CONTAINER_OF(p, struct session_ending, proposal)->session;
-    /* Give up if there is no leader and this node is stopping: the session will expire as an
-     * orphan. */
-    const bool is_vain = p->rc == ERR_NOT_LEADER && s->worker->is_closing;
-    if (p->rc < 0 && p->rc != ERR_CLOSED && !is_vain) {
+    /* A session whose end is not stored expires as an orphan. */
+    if (im_worker_retries(s->worker, p->rc)) {
         loop_timer_after(s->worker->loop, &s->ending->retry, SESSION_TEARDOWN_RETRY_MS);
         return;
     }

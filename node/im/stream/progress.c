@@ -290,8 +290,7 @@ static void progress_answered(struct proposal *p, void *owner)
     struct progress_batch *b = CONTAINER_OF(p, struct progress_batch, proposal);
     struct im_worker *w = b->worker;
     w->pending--;
-    const bool is_final = p->rc == ERR_CLOSED || (p->rc == ERR_NOT_LEADER && w->is_closing);
-    if (p->rc < 0 && !is_final) {
+    if (im_worker_retries(w, p->rc)) {
         proposal_release(p);
         b->next = w->progress.refused;
         w->progress.refused = b;

@@ -119,6 +119,18 @@ static void a_stopping_node_repeats_a_refused_update(void **state)
     assert_int_equal(attempts, 4);
 }
 
+/* Neither Bob's count nor the end of Alice's session can be stored. */
+static void a_full_disk_does_not_block_a_stop(void **state)
+{
+    struct test *t = *state;
+    imclient_bind(&t->a, &t->c.nodes[N2], "alice", "x");
+    show_twice(t);
+    assert_int_equal(faults_arm("freespace.full", 1, 0), 0);
+    imworld_close_workers(&t->c.nodes[N2]);
+    faults_reset();
+    assert_int_equal(stored_h(t, &t->b), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -134,6 +146,8 @@ int main(void)
                                         imcluster_setup, imcluster_teardown),
         cmocka_unit_test_setup_teardown(a_stopping_node_repeats_a_refused_update,
                                         imcluster_setup, imcluster_teardown),
+        cmocka_unit_test_setup_teardown(a_full_disk_does_not_block_a_stop, imcluster_setup,
+                                        imcluster_teardown),
         cmocka_unit_test_setup_teardown(an_older_node_needs_the_log, imcluster_setup_upgrading,
                                         imcluster_teardown),
     };
