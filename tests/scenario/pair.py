@@ -79,7 +79,9 @@ def heal(made, survivor):
         if node not in made.living():
             node.start()
     made.wait_well()
-    wait_for("empty spool", lambda: metric(survivor, "spool_messages") == 0, LIMIT_S)
+    # The long form spools 200,000 messages. Allow a second for each thousand.
+    limit_s = max(LIMIT_S, metric(survivor, "spool_messages") / 1000)
+    wait_for("empty spool", lambda: metric(survivor, "spool_messages") == 0, limit_s)
 
 
 def wait_acknowledged(wire, count):
