@@ -52,6 +52,15 @@ static bool suspension_is_rejoining(const struct user *u)
     return false;
 }
 
+/* <enable/> goes to the log at once, but to the mirrors only with the session's next update. */
+static bool suspension_is_resumable(const struct im_worker *w, const struct live_session *l)
+{
+    READ_OWNED Store__SessionRow *row = NULL;
+    return l->has_marks ||
+           (read_session(im_view(w->im), span_of(l->id, SESSION_ID_SIZE), &row) == 1 &&
+            row->is_resumable);
+}
+
 /* Proposes the session's end if its process is gone and no node will resume it. */
 static bool suspension_end(struct im_worker *w, const struct live_session *l, bool is_expired)
 {
@@ -84,7 +93,8 @@ void suspension_sweep(struct im_worker *w, struct live_session *l, size_t *ended
     if (away_ms < SUSPENSION_AFTER_MS &&
         !(is_expired && (w->outage.is_total || l->is_suspended)))
         return;
-    if (!l->epoch || !l->has_marks || w->outage.is_lasting)
+    if (!l->is_suspended &&
+        (!l->epoch || w->outage.is_lasting || !suspension_is_resumable(w, l)))
         suspension_set(u, l, true);
     /* A node does not know when its own former incarnation ended. */
     if (!w->outage.is_on && l->node_id != w->im->config.node_id &&
