@@ -8,6 +8,8 @@ import pathlib
 import shutil
 import sys
 import uuid
+from concurrent import futures
+from contextlib import closing
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
@@ -16,6 +18,7 @@ from cases import case, expect, wait_for
 from peers import (
     LIMIT_S,
     RelayedServer,
+    add_peer,
     back_up,
     link,
     peer,
@@ -274,6 +277,33 @@ def an_interrupted_comparison_resumes():
     row = json.loads(east.ctl("peer", "show", "west", "-o", "json").stdout)
     expect([one["count"] for one in row["corrections"] if one["kind"] == "users"] == [600], row)
     expect("no differences" in west.ctl("peer", "sync", "east", "--wait").stdout)
+
+
+@case
+def sync_waits_for_a_new_link_but_not_for_a_peer_that_is_down():
+    with (
+        closing(RelayedServer(name="north")) as north,
+        closing(RelayedServer(name="south", pki=north.pki)) as south,
+    ):
+        for node in (north, south):
+            node.start().ctl("setting", "set", "peering.outage_after", "1m")
+        add_user(north)
+        south.relay.cut()
+        add_peer(north, south)
+        with futures.ThreadPoolExecutor() as pool:
+            sync = pool.submit(north.ctl, "peer", "sync", "south", "--wait")
+            futures.wait([sync], timeout=1)
+            state = peers_of(north)["south"]["state"]
+            south.relay.heal()
+            expect(state == "connecting", state)
+            expect("compared with south" in sync.result().stdout, sync.result().stdout)
+        expect(peers_of(south)["north"]["userCount"] == 1, peers_of(south))
+
+        north.ctl("setting", "set", "peering.outage_after", "3s")
+        south.kill()
+        wait_state(north, "south", "down")
+        done = north.ctl("peer", "sync", "south", "--wait", may_fail=True)
+        expect(done.returncode == 4 and "when the link is up" in done.stdout, done)
 
 
 if __name__ == "__main__":
