@@ -287,9 +287,11 @@ def sync_waits_for_a_new_link_but_not_for_a_peer_that_is_down():
     ):
         for node in (north, south):
             node.start().ctl("setting", "set", "peering.outage_after", "1m")
-        add_user(north)
+        user = add_user(north)
         south.relay.cut()
         add_peer(north, south)
+        move = north.ctl("user", "move", user, "south", may_fail=True)
+        expect(move.returncode == 1 and "still connecting" in move.stderr, move)
         with futures.ThreadPoolExecutor() as pool:
             sync = pool.submit(north.ctl, "peer", "sync", "south", "--wait")
             futures.wait([sync], timeout=1)
@@ -303,7 +305,7 @@ def sync_waits_for_a_new_link_but_not_for_a_peer_that_is_down():
         south.kill()
         wait_state(north, "south", "down")
         done = north.ctl("peer", "sync", "south", "--wait", may_fail=True)
-        expect(done.returncode == 4 and "when the link is up" in done.stdout, done)
+        expect(done.returncode == 4 and "peer south is down: " in done.stdout, done)
 
 
 if __name__ == "__main__":

@@ -262,7 +262,8 @@ static const Store__PeerRow *peer_move_target(struct rpc_call *call,
                       user, home.peer->name);
     else if (!row->is_up)
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "presencectl peer list",
-                      "the link to peer %s is down", row->name);
+                      "the link to peer %s is %s", row->name,
+                      row->error[0] ? "down" : "still connecting; try again in a moment");
     else if (rival)
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "presencectl user update",
                       "%s cannot be moved: at peer %s, the name %s belongs to %s", user,
