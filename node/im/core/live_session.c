@@ -7,6 +7,7 @@
 #include "base/util/arena.h"
 #include "base/util/cleanup.h"
 #include "base/util/mem.h"
+#include "node/im/core/im.h"
 
 void live_session_set_address(struct live_session *l, struct span bare, struct span resource)
 {
@@ -312,6 +313,7 @@ void live_session_pack_packet(const struct live_session *l, const struct packet 
     packet_borrow_row(p, &stanza);
     m.session_id = live_session_id(l);
     m.wrap = (uint32_t)wrap;
+    m.is_addressed = wrap == PACKET_WRAP_NONE && span_equal(l->resource, im_resource(p->to));
     m.former_n = p->former_n;
     m.bound_index = p->bound_index;
     m.spool_node = p->spool_node;

@@ -7,6 +7,7 @@
 #include "node/im/core/live_session.h"
 #include "node/im/core/session_state.h"
 #include "node/im/core/user.h"
+#include "node/im/message/answer_route.h"
 #include "node/im/session/abandoned_session.h"
 #include "node/im/stream/pending_op.h"
 #include "node/im/stream/session_output.h"
@@ -240,8 +241,10 @@ void delivery_bounced(struct im_worker *w, struct span user, struct packet *p,
     const struct live_session *l = u ? user_live(u, im_resource(p->from)) : NULL;
     if (l && l->session)
         session_output_bounce(l->session, p, reason, 0);
-    else if (l)
+    else if (l && !l->is_replaced)
         live_send_bounce(w, l, p, reason);
+    else
+        answer_route_offer(w, (struct answer_route){.packet = p, .reason = reason});
 }
 
 /* Whether the account exists. A transient chat message is bounced for an unknown user, as a
@@ -274,6 +277,9 @@ void delivery_live(struct im_worker *w, struct span user, struct packet *p,
         delivery_bounce(w, p, "service-unavailable");
         return;
     }
+    const struct live_session *addressee = u ? user_live(u, im_resource(p->to)) : NULL;
+    if (!addressee || addressee->is_replaced)
+        answer_route_offer(w, (struct answer_route){.packet = p, .after_index = after_index});
     enum delivery_end end = DELIVERY_DROP;
     if (u)
         end = delivery_hand_out(u, p, &(struct delivery_job){.after_index = after_index});

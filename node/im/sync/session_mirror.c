@@ -11,6 +11,7 @@
 #include "node/im/core/session_state.h"
 #include "node/im/core/user.h"
 #include "node/im/hub/hub_link.h"
+#include "node/im/message/answer_route.h"
 #include "node/im/message/degraded_send.h"
 #include "node/im/message/delivery.h"
 #include "node/im/message/early_delivery.h"
@@ -313,10 +314,11 @@ static void session_mirror_direct(struct im_worker *w, const Live__Directed *m)
 
 /* ---- Transient stanzas ------------------------------------------------------------------ */
 
-static void session_mirror_deliver(struct im_worker *w, const Live__Packet *m)
+static void session_mirror_deliver(struct im_worker *w, const Live__Packet *m,
+                                   uint64_t after_index)
 {
-    struct session *s =
-        hashmap_find(&w->sessions, span_of(m->session_id.data, m->session_id.len));
+    const struct span id = span_of(m->session_id.data, m->session_id.len);
+    struct session *s = hashmap_find(&w->sessions, id);
     if (!m->stanza || m->wrap > PACKET_WRAP_CARBON_RECEIVED)
         return;
     struct packet *p = packet_of_row(m->stanza, 0);
@@ -333,17 +335,24 @@ static void session_mirror_deliver(struct im_worker *w, const Live__Packet *m)
         session_output_packet(s, p, (enum packet_wrap)m->wrap, false, false);
     else if (m->wrap == PACKET_WRAP_NONE && packet_is_request(p))
         delivery_bounce(w, p, "service-unavailable");
+    else if (m->is_addressed)
+        answer_route_receive(w, id,
+                             (struct answer_route){.packet = p, .after_index = after_index});
     packet_unref(p);
 }
 
 static void session_mirror_bounce(struct im_worker *w, const Live__Bounce *m)
 {
-    struct session *s =
-        hashmap_find(&w->sessions, span_of(m->session_id.data, m->session_id.len));
-    if (!s || s->is_ending || !m->stanza)
+    const struct span id = span_of(m->session_id.data, m->session_id.len);
+    struct session *s = hashmap_find(&w->sessions, id);
+    const char *reason = packet_reason(m->reason);
+    if (!m->stanza)
         return;
     struct packet *p = packet_of_row(m->stanza, 0);
-    session_output_bounce(s, p, packet_reason(m->reason), 0);
+    if (s && !s->is_ending)
+        session_output_bounce(s, p, reason, 0);
+    else
+        answer_route_receive(w, id, (struct answer_route){.packet = p, .reason = reason});
     packet_unref(p);
 }
 
@@ -450,7 +459,7 @@ void session_mirror_receive(struct im_worker *w, uint64_t from, const Live__Note
         session_mirror_direct(w, note->directed);
         break;
     case LIVE__NOTE__BODY_PACKET:
-        session_mirror_deliver(w, note->packet);
+        session_mirror_deliver(w, note->packet, note->after_index);
         break;
     case LIVE__NOTE__BODY_BOUNCE:
         session_mirror_bounce(w, note->bounce);
