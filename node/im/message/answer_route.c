@@ -28,7 +28,8 @@ void answer_route_offer(struct im_worker *w, struct answer_route answer)
 {
     struct live_session to; /* its node_id of 0 selects all nodes */
 
-    if (w->peer_count == 0 || w->is_closing || !answer_route_recipient(answer, &to))
+    if (w->peer_count == 0 || w->is_closing ||
+        w->live_send.flight_size > LIVE_SEND_FLIGHT_MAX || !answer_route_recipient(answer, &to))
         return;
     if (answer.reason)
         live_send_bounce(w, &to, answer.packet, answer.reason);

@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Routes answers by full JID, for sessions that a node does not know yet.
+/* Routes answers by full JID, for sessions that a node does not know yet. Answers are IQ
+ * responses, errors and transient normal messages.
  *
  * A client can send a request as soon as its own node has bound the resource. The answer can
- * enter the cluster at another node, for example over a peer's link. Until that node has
- * applied the claim, it has no mirror for the JID, or the mirror of the JID's former session.
+ * enter the cluster at another node, for example over a peer's link. Until that node applies
+ * the claim, it either has no mirror for the JID, or still has a former session's mirror.
  *
  * A node without a mirror offers the answer to all other nodes. The node of a former session
- * does the same, unless it has the new session. An offer has a session id of zeros, and is
- * never forwarded. Nodes of earlier releases ignore an offer.
+ * also offers the answer, unless it has the new session. An offer has a session id of zeros,
+ * and is never forwarded. Nodes of earlier releases ignore an offer.
  *
  * Threads: the user's worker. */
 #pragma once

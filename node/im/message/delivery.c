@@ -56,6 +56,11 @@ static bool delivery_has_addressee(const struct delivery_place *places, size_t c
 /* Whether a stanza that matches no resource goes to all available resources. */
 static bool delivery_is_for_all(const struct packet *p, bool is_bare)
 {
+    /* A service's transient message, such as an archive result, is only for the session that
+     * asked (RFC 6121, 8.5.3.2.1). */
+    if (p->kind == PACKET_NORMAL && p->class == PACKET_PASS && !p->is_important &&
+        span_is_none(im_resource(p->from)))
+        return is_bare;
     if (p->kind == PACKET_NORMAL || p->kind == PACKET_CHAT)
         return true;
     return p->kind == PACKET_HEADLINE && is_bare;

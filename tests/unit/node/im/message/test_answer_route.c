@@ -86,6 +86,17 @@ static void with_a_former_session_of_another_resource(void **state)
     expect_each_answer_once(*state);
 }
 
+static void another_device_gets_no_archive_result(void **state)
+{
+    struct test *t = *state;
+    imcluster_sign_in(&t->c, &t->a2, N3, "alice", "phone");
+    bind_unnoticed(t, N1);
+    expect_each_answer_once(t);
+    enter(t, PACKET_NORMAL, ALICE, "for all");
+    imclient_await(&t->a2, "M " CAROL " for all");
+    assert_int_equal(imclient_times(&t->a2, "M " CAROL " result"), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -96,6 +107,8 @@ int main(void)
                                         imcluster_teardown),
         cmocka_unit_test_setup_teardown(with_a_former_session_of_another_resource,
                                         imcluster_setup, imcluster_teardown),
+        cmocka_unit_test_setup_teardown(another_device_gets_no_archive_result, imcluster_setup,
+                                        imcluster_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
