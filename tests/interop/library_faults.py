@@ -5,6 +5,7 @@ If a case fails with a newer library, remove its note and its workaround."""
 
 import contextlib
 import json
+import os
 import pathlib
 import signal
 import sys
@@ -107,6 +108,7 @@ def stanza_stays_offline_after_writing_to_a_closing_socket():
         echo(client, "before")
         time.sleep(1)  # so that nothing is in flight
         client.process.send_signal(signal.SIGSTOP)  # it then reads the end and the command together
+        os.waitid(os.P_PID, client.process.pid, os.WSTOPPED)
         server.proxy.close()
         server.start_proxy()
         client.send(client.jid, "too late")

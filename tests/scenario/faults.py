@@ -27,6 +27,7 @@ from machine_faults import MachineNemesis, cluster_for_faults
 from nemesis import Nemesis
 from network import Network
 from outage import losing_quorum, resume_after_outage
+from peers import back_up
 from people import bodies, fence
 from roamer import Roamer
 from room_roamer import open_room, room_faults
@@ -228,6 +229,10 @@ def live_through_machine_faults(node_count):
         cluster.nodes[0].insist("setting", "set", "xmpp.resume_window", "5m")
         cluster.nodes[0].add_users(status_probe.USER)
         cluster.wait_well()
+        # Without a quorum, a killed node starts from its last flushed state, which must have the
+        # users. A backup flushes the state.
+        for node in cluster.nodes:
+            back_up(node)
         probes = [status_probe.StatusProbe(node, cluster.nodes[at - 1])
                   for at, node in enumerate(cluster.nodes)]
         stack.callback(lambda: [probe.is_over.set() for probe in probes])
