@@ -204,7 +204,7 @@ static struct c2s_limits worker_limits(const struct worker *w,
         .bosh_wait_ms = (uint32_t)settings->bosh_wait_ms,
         .hides_nodes = !settings->names_nodes,
         .has_registration = settings->has_registration,
-        .registrations_max = settings->registrations_max,
+        .registrations_max = settings->registrations_per_hour,
     };
     (void)snprintf(limits.reserved_names, sizeof(limits.reserved_names), "%s",
                    settings->registration_reserved);

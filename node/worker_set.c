@@ -119,50 +119,11 @@ static void worker_set_worker_closed(struct worker *worker, void *arg)
 
 /* The IM core calls this on a worker, at startup and when a setting has changed. It also
  * refreshes the settings of that worker's connections. */
-static void worker_set_load_settings(struct im_settings *ret_settings, void *arg)
+static void worker_set_load_settings(struct cluster_settings *ret_settings, void *arg)
 {
     const struct worker_set *workers = arg;
-    struct cluster_settings settings;
 
-    cluster_settings_get(&settings, replica_view(workers->config.replica));
-    *ret_settings = (struct im_settings){
-        .sessions_max = settings.resources_max,
-        .resume_window_ms = (uint32_t)settings.resume_window_ms,
-        .reach = settings.reach,
-        .work_ms = settings.work_ms,
-        .roster_max = settings.roster_max,
-        .has_auto_accept = settings.roster_auto_accept,
-        .shows_offline_phone = settings.shows_offline_phone,
-        .has_blf_pickup = settings.sip_has_blf_pickup,
-        .blf_watchers = settings.sip_blf_watchers,
-        .has_temporary = settings.has_temporary_presence,
-        .temporary_max = settings.temporary_max,
-        .temporary_ms = (uint32_t)settings.temporary_lifetime_ms,
-        .blocked_max = settings.block_max,
-        .inbox_max = settings.inbox_max,
-        .spool_size_max = settings.spool_size_max,
-        .item_nodes_max = settings.item_nodes_max,
-        .items_max = settings.items_max,
-        .items_size_max = settings.items_size_max,
-        .refuses_calls = !settings.has_calls,
-        .unreached_ms = (uint32_t)settings.unreached_ms,
-        .silence_ms = (uint32_t)settings.silence_ms,
-        .answer_ms = (uint32_t)settings.answer_ms,
-        .unread_stanzas = settings.unread_stanzas,
-        .unread_max = settings.unread_max,
-        .has_messages = settings.has_messages,
-        .has_offline = settings.has_offline,
-        .has_archive = settings.has_archive,
-        .pings_components = settings.pings_components,
-        .keeps_receipts = settings.keeps_receipts,
-        .has_rooms = settings.has_rooms,
-        .may_create_rooms = settings.rooms_create == CLUSTER_SETTINGS_CREATE_ALL,
-        .rooms_max = settings.rooms_max,
-        .rooms_made_max = settings.rooms_made_max,
-        .occupants_max = settings.rooms_occupants_max,
-        .rooms_entered_max = settings.rooms_entered_max,
-        .history_max = settings.rooms_history_max,
-    };
+    cluster_settings_get(ret_settings, replica_view(workers->config.replica));
     struct worker *here = loop_owner(loop_current());
     if (here)
         worker_refresh(here);

@@ -237,7 +237,7 @@ static bool access_caller_is_granted(const struct statedb_view *view, struct spa
     } else {
         struct cluster_settings settings;
         cluster_settings_get(&settings, view);
-        grant.stamp.login_ms = expires_us / 1000 - settings.admin_session_ms;
+        grant.stamp.login_ms = expires_us / 1000 - settings.admin_session_lifetime_ms;
     }
     return grant_check(view, &grant) == GRANT_VALID;
 }

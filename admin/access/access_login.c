@@ -79,9 +79,9 @@ static void login_admit(struct admin_hooks_login *check, struct rpc_call *call,
         rpc_call_fail(
             call, RPC_STATUS_PERMISSION_DENIED, "log in by single sign-on",
             "a password works only for an admin's local recovery login, if that is on");
-    } else if (!access_caller_new_session(view, span_text(user),
-                                          wallclock_us() + settings.admin_session_ms * 1000,
-                                          &token)) {
+    } else if (!access_caller_new_session(
+                   view, span_text(user),
+                   wallclock_us() + settings.admin_session_lifetime_ms * 1000, &token)) {
         login_report(check, user, LOGIN_REASON_UNAVAILABLE);
         rpc_call_fail(call, RPC_STATUS_UNAVAILABLE, "try again in a moment",
                       "the cluster has no CA yet");

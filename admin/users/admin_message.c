@@ -320,7 +320,7 @@ static void message_send(struct rpc_call *call, const Admin__SendMessageRequest 
         object_rpc_fail(call, &error);
         return;
     }
-    if (!message_is_within_rate(call, settings.sender_rate))
+    if (!message_is_within_rate(call, settings.sender_per_minute))
         return;
     s->call = call;
     store__message_put__init(&s->put);
@@ -335,10 +335,10 @@ static void message_send(struct rpc_call *call, const Admin__SendMessageRequest 
     s->put.id = message_stanza_id(&call->arena);
     s->put.origin_id = request->id;
     /* A looping alert leaves half of an inbox for the messages of colleagues. */
-    s->put.inbox_max =
-        call->caller.role == RPC_ROLE_SENDER && (settings.sender_rate || message_webhook(call))
-            ? (settings.inbox_max + 1) / 2
-            : settings.inbox_max;
+    s->put.inbox_max = call->caller.role == RPC_ROLE_SENDER &&
+                               (settings.sender_per_minute || message_webhook(call))
+                           ? (settings.inbox_max + 1) / 2
+                           : settings.inbox_max;
     s->put.is_unarchived = !settings.has_archive;
     s->put.is_online_only = !settings.has_offline;
     message_continue(s);

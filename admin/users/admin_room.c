@@ -434,7 +434,7 @@ static void admin_room_create(struct rpc_call *call, const Admin__CreateRoomRequ
     }
     struct cluster_settings settings;
     cluster_settings_get(&settings, services_context_view(call));
-    if (request->n_teams > 0 && settings.has_closed_team_rooms)
+    if (request->n_teams > 0 && settings.has_team_members_only)
         config.is_members_only = true;
     config.is_persistent = true;
     change.config = &config;

@@ -46,34 +46,35 @@ struct settings_table {
     size_t key_count;
 };
 
-#define SETTINGS_FIELD(type_, field_, kind_, name_, standard_, min_, max_, help_)              \
+/* The offset of a field. A field of another type than c_type does not compile. */
+#define SETTINGS_OFFSET(type, field, c_type)                                                   \
+    _Generic(((type *)NULL)->field, c_type : offsetof(type, field))
+#define SETTINGS_FIELD(type_, field_, c_type_, kind_, name_, standard_, help_, ...)            \
     {                                                                                          \
-        .name = (name_), .help = (help_), .type = (kind_), .offset = offsetof(type_, field_),  \
-        .capacity = sizeof(((type_ *)NULL)->field_), .standard = (standard_), .min = (min_),   \
-        .max = (max_)                                                                          \
+        .name = (name_), .help = (help_), .type = (kind_),                                     \
+        .offset = SETTINGS_OFFSET(type_, field_, c_type_),                                     \
+        .capacity = sizeof(((type_ *)NULL)->field_), .standard = (standard_), __VA_ARGS__      \
     }
-#define SETTINGS_U32(type, field, name, standard, min, max, help)                              \
-    SETTINGS_FIELD(type, field, SETTINGS_TYPE_U32, name, standard, min, max, help)
-#define SETTINGS_DURATION(type, field, name, standard, min, max, help)                         \
-    SETTINGS_FIELD(type, field, SETTINGS_TYPE_DURATION, name, standard, min, max, help)
-#define SETTINGS_SIZE(type, field, name, standard, min, max, help)                             \
-    SETTINGS_FIELD(type, field, SETTINGS_TYPE_SIZE, name, standard, min, max, help)
+#define SETTINGS_U32(type, field, name, standard, min_, max_, help)                            \
+    SETTINGS_FIELD(type, field, uint32_t, SETTINGS_TYPE_U32, name, standard, help,             \
+                   .min = (min_), .max = (max_))
+#define SETTINGS_DURATION(type, field, name, standard, min_, max_, help)                       \
+    SETTINGS_FIELD(type, field, uint64_t, SETTINGS_TYPE_DURATION, name, standard, help,        \
+                   .min = (min_), .max = (max_))
+#define SETTINGS_SIZE(type, field, name, standard, min_, max_, help)                           \
+    SETTINGS_FIELD(type, field, uint64_t, SETTINGS_TYPE_SIZE, name, standard, help,            \
+                   .min = (min_), .max = (max_))
 #define SETTINGS_BOOL(type, field, name, standard, help)                                       \
-    SETTINGS_FIELD(type, field, SETTINGS_TYPE_BOOL, name, standard, NULL, NULL, help)
+    SETTINGS_FIELD(type, field, bool, SETTINGS_TYPE_BOOL, name, standard, help,                \
+                   .is_secret = false)
 #define SETTINGS_TEXT(type, field, name, standard, help)                                       \
-    SETTINGS_FIELD(type, field, SETTINGS_TYPE_TEXT, name, standard, NULL, NULL, help)
-#define SETTINGS_SECRET(type_, field_, name_, help_)                                           \
-    {                                                                                          \
-        .name = (name_), .help = (help_), .type = SETTINGS_TYPE_TEXT,                          \
-        .offset = offsetof(type_, field_), .capacity = sizeof(((type_ *)NULL)->field_),        \
-        .standard = "", .is_secret = true                                                      \
-    }
-#define SETTINGS_CHOICE(type_, field_, name_, standard_, choices_, help_)                      \
-    {                                                                                          \
-        .name = (name_), .help = (help_), .type = SETTINGS_TYPE_CHOICE,                        \
-        .offset = offsetof(type_, field_), .capacity = sizeof(((type_ *)NULL)->field_),        \
-        .standard = (standard_), .choices = (choices_)                                         \
-    }
+    SETTINGS_FIELD(type, field, char *, SETTINGS_TYPE_TEXT, name, standard, help,              \
+                   .is_secret = false)
+#define SETTINGS_SECRET(type, field, name, help)                                               \
+    SETTINGS_FIELD(type, field, char *, SETTINGS_TYPE_TEXT, name, "", help, .is_secret = true)
+#define SETTINGS_CHOICE(type, field, name, standard, choices_, help)                           \
+    SETTINGS_FIELD(type, field, uint32_t, SETTINGS_TYPE_CHOICE, name, standard, help,          \
+                   .choices = (choices_))
 
 /* Fills a settings struct with its defaults. Aborts if a default is invalid. */
 void settings_reset(const struct settings_table *t, void *values);

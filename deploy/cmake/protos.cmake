@@ -38,6 +38,15 @@ foreach(file ${proto_files})
     list(APPEND proto_sources ${proto_out}/${stem}.c)
 endforeach()
 
+# A macro for each pair of a command's tag and field (STORE_COMMAND in replication/raft/command.h).
+set(store_stem ${proto_out}/presenced/store/v1/store)
+add_custom_command(
+    OUTPUT ${store_stem}.cases.h
+    COMMAND sed -nE "s/^ *(STORE__COMMAND__BODY_([A-Z0-9_]+)) = .*/\\x23define STORE_COMMAND_\\2_\\L\\2\\E \\1/p"
+            ${store_stem}.pb-c.h > ${store_stem}.cases.h
+    DEPENDS ${store_stem}.pb-c.h VERBATIM)
+list(APPEND proto_sources ${store_stem}.cases.h)
+
 # The admin API's HTTP routes, OpenAPI document and descriptors (proto/rpc/rpc_api.h), and the C
 # types of its methods (proto/rpc/rpc_typed.h).
 find_program(PROTOC protoc REQUIRED)

@@ -144,16 +144,16 @@ static void component_body(const struct component_stanza *in, struct strbuf *out
 
 static void component_send(const struct component_stanza *in)
 {
-    static const enum packet_class classes[] = {[MESSAGE_CLASS_PASS] = PACKET_PASS,
+    static const enum packet_class classes[] = {[MESSAGE_CLASS_PASS] = PACKET_TRANSIENT,
                                                 [MESSAGE_CLASS_QUEUE] = PACKET_QUEUE,
-                                                [MESSAGE_CLASS_KEEP] = PACKET_KEEP};
+                                                [MESSAGE_CLASS_KEEP] = PACKET_ARCHIVED};
     CLEANUP(strbuf_done) struct strbuf body = {0};
     const struct span origin_id = stanza_id_origin(in->stanza.node);
     struct message_class class = {.kind = MESSAGE_CLASS_PASS};
     if (in->stanza.kind == STANZA_MESSAGE)
         message_class_of(&in->stanza, &class);
     const struct im_worker *worker = im_worker_of(in->component->im, in->from.domain);
-    class.kind = message_class_stored(&class, im_worker_settings(worker)->keeps_receipts);
+    class.kind = message_class_stored(&class, im_worker_settings(worker)->archives_receipts);
     component_body(in, &body);
     struct packet *p = packet_new(&(struct packet){
         .kind = xmpp_render_kind_of(&in->stanza),
@@ -176,10 +176,14 @@ static void component_send(const struct component_stanza *in)
 static void component_show(const struct component_stanza *in)
 {
     static const enum presence_kind kinds[] = {
-        [STANZA_AVAILABLE] = PRESENCE_AVAILABLE, [STANZA_UNAVAILABLE] = PRESENCE_UNAVAILABLE,
-        [STANZA_SUBSCRIBE] = PRESENCE_ASK,       [STANZA_SUBSCRIBED] = PRESENCE_GRANT,
-        [STANZA_UNSUBSCRIBE] = PRESENCE_CANCEL,  [STANZA_UNSUBSCRIBED] = PRESENCE_DENY,
-        [STANZA_ERROR] = PRESENCE_FAULT,         [STANZA_PROBE] = PRESENCE_PROBE,
+        [STANZA_AVAILABLE] = PRESENCE_AVAILABLE,
+        [STANZA_UNAVAILABLE] = PRESENCE_UNAVAILABLE,
+        [STANZA_SUBSCRIBE] = PRESENCE_SUBSCRIBE,
+        [STANZA_SUBSCRIBED] = PRESENCE_SUBSCRIBED,
+        [STANZA_UNSUBSCRIBE] = PRESENCE_UNSUBSCRIBE,
+        [STANZA_UNSUBSCRIBED] = PRESENCE_UNSUBSCRIBED,
+        [STANZA_ERROR] = PRESENCE_ERROR,
+        [STANZA_PROBE] = PRESENCE_PROBE,
     };
     CLEANUP(strbuf_done) struct strbuf body = {0};
     struct presence_stanza parsed;

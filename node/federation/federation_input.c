@@ -64,7 +64,7 @@ Peering__Stanza federation_input_stanza(const struct federation_input *in, struc
     stanza.origin_id =
         federation_input_text(in, span_is_none(origin_id) ? in->stanza.id : origin_id);
     stanza.is_private = traits.is_private;
-    stanza.is_archived = traits.class == PACKET_KEEP;
+    stanza.is_archived = traits.class == PACKET_ARCHIVED;
     return stanza;
 }
 
@@ -126,7 +126,7 @@ void federation_input_explain(const struct federation_input *in,
     const ProtobufCBinaryData error =
         federation_input_content(in, stanza_error_reply(in->arena, &stanza, condition, text));
     struct actor_msg *n = actor_msg_new(ACTOR_MSG_PRESENCE);
-    n->presence = presence_new(&(struct presence){.kind = PRESENCE_FAULT,
+    n->presence = presence_new(&(struct presence){.kind = PRESENCE_ERROR,
                                                   .from = stanza.to,
                                                   .to = stanza.from,
                                                   .id = stanza.id,
@@ -221,17 +221,17 @@ static void foreign_stanza(const struct federation_input *in)
         federation_input_refuse(in, STANZA_ERROR_SERVICE_UNAVAILABLE);
         return;
     }
-    class.kind =
-        message_class_stored(&class, im_worker_settings(in->context->worker)->keeps_receipts);
+    class.kind = message_class_stored(
+        &class, im_worker_settings(in->context->worker)->archives_receipts);
     /* Like that of a local account, a PEP notification is not a message for the record. */
     const bool is_pep =
         class.is_lone_event && address_is_bare(&in->from) && in->from.local.size > 0;
     Peering__Stanza stanza = federation_input_stanza(
-        in,
-        (struct packet){.class = class.kind == MESSAGE_CLASS_KEEP ? PACKET_KEEP : PACKET_QUEUE,
-                        .is_private = class.is_private,
-                        .has_no_content = class.has_no_content || is_pep,
-                        .is_carbon_received = class.is_carbon_received});
+        in, (struct packet){.class = class.kind == MESSAGE_CLASS_KEEP ? PACKET_ARCHIVED
+                                                                      : PACKET_QUEUE,
+                            .is_private = class.is_private,
+                            .has_no_content = class.has_no_content || is_pep,
+                            .is_carbon_received = class.is_carbon_received});
     item.body_case = PEERING__ITEM__BODY_STANZA;
     item.stanza = &stanza;
     federation_input_add(in, &item,

@@ -52,7 +52,7 @@ static struct xml_node *export_from_occupant(struct arena *arena, const struct p
 {
     struct xml_node *n = muc_render_stored(arena, p, SPAN_NONE);
     const struct xml_node *content =
-        p->kind == PACKET_GET ? pep_batch_content(arena, p->body) : NULL;
+        p->kind == PACKET_IQ_GET ? pep_batch_content(arena, p->body) : NULL;
 
     if (content && xml_node_child(content, "vCard", XMPP_NS_VCARD))
         xml_node_set(arena, n, "to", im_bare(p->to));
@@ -66,7 +66,7 @@ struct federation_pair federation_render_packet(const struct packet *p, const ch
     const bool has_room = !span_is_none(p->room);
 
     if (reason) {
-        if (p->kind < PACKET_REPLY && p->kind != PACKET_FAULT)
+        if (p->kind < PACKET_IQ_RESULT && p->kind != PACKET_ERROR)
             xmpp_render_bounce(NULL, p, reason, out);
         return export_pair(has_room ? p->room : p->to, p->from);
     }
@@ -89,7 +89,7 @@ struct federation_pair federation_render_presence(const struct presence *p, stru
         shown =
             (struct presence){.kind = p->kind, .from = im_bare(p->from), .to = im_bare(p->to)};
     /* Changes of subscriptions are in the replicated queue; a request is repeated at login. */
-    if (!presence_is_subscription(p) || p->kind == PRESENCE_ASK)
+    if (!presence_is_subscription(p) || p->kind == PRESENCE_SUBSCRIBE)
         xmpp_render_presence_to(&shown, shown.to, out);
     return export_pair(p->from, p->to);
 }
@@ -252,10 +252,10 @@ static void export_message(const Peering__Item *item, struct strbuf *out)
 static void export_subscription(const Peering__Subscription *s, struct strbuf *out)
 {
     const struct presence p = {
-        .kind = s->kind == STORE__SUBSCRIBE_KIND__SUBSCRIBE_ASK     ? PRESENCE_ASK
-                : s->kind == STORE__SUBSCRIBE_KIND__SUBSCRIBE_GRANT ? PRESENCE_GRANT
-                : s->kind == STORE__SUBSCRIBE_KIND__SUBSCRIBE_DENY  ? PRESENCE_DENY
-                                                                    : PRESENCE_CANCEL,
+        .kind = s->kind == STORE__SUBSCRIBE_KIND__SUBSCRIBE_ASK     ? PRESENCE_SUBSCRIBE
+                : s->kind == STORE__SUBSCRIBE_KIND__SUBSCRIBE_GRANT ? PRESENCE_SUBSCRIBED
+                : s->kind == STORE__SUBSCRIBE_KIND__SUBSCRIBE_DENY  ? PRESENCE_UNSUBSCRIBED
+                                                                    : PRESENCE_UNSUBSCRIBE,
         .from = span_text(s->from),
         .body = export_bytes(s->body)};
 

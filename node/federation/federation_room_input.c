@@ -144,12 +144,12 @@ static void remote_occupant_post(const struct federation_input *in, bool is_subj
 
     like_chat.type = STANZA_CHAT;
     message_class_of(&like_chat, &class);
-    class.kind =
-        message_class_stored(&class, im_worker_settings(in->context->worker)->keeps_receipts);
+    class.kind = message_class_stored(
+        &class, im_worker_settings(in->context->worker)->archives_receipts);
     (void)muc_presence_strip(in->stanza.node);
     const bool is_kept = is_subject || class.kind == MESSAGE_CLASS_KEEP;
     Peering__Stanza stanza = federation_input_stanza(
-        in, (struct packet){.class = is_kept ? PACKET_KEEP : PACKET_QUEUE,
+        in, (struct packet){.class = is_kept ? PACKET_ARCHIVED : PACKET_QUEUE,
                             .is_private = true,
                             .has_no_content = class.has_no_content});
     about.is_subject = is_subject;
@@ -266,7 +266,8 @@ static void remote_occupant_iq_to_occupant(const struct federation_input *in,
 
 static void remote_occupant_iq(const struct federation_input *in)
 {
-    Peering__Stanza stanza = federation_input_stanza(in, (struct packet){.class = PACKET_PASS});
+    Peering__Stanza stanza =
+        federation_input_stanza(in, (struct packet){.class = PACKET_TRANSIENT});
 
     if (address_is_bare(&in->to))
         remote_occupant_pass(in, &stanza);

@@ -90,7 +90,7 @@ void federation_route_bounce(struct federation_context *c,
         return;
     struct actor_msg *n = actor_msg_new(ACTOR_MSG_PRESENCE);
     n->presence = presence_new(&(struct presence){
-        .kind = PRESENCE_FAULT, .from = p->to, .to = p->from, .id = p->id, .reason = reason});
+        .kind = PRESENCE_ERROR, .from = p->to, .to = p->from, .id = p->id, .reason = reason});
     n->is_directed = true;
     actor_msg_add_user(n, im_bare(p->from));
     actor_msg_send(c->worker, n);

@@ -50,7 +50,7 @@ int im_lifecycle_open_worker(struct im *im, unsigned index)
     w->is_open = true;
     publication_open(w);
     orphans_open(&w->orphans, w);
-    degraded_mode_open(&w->outage, w);
+    degraded_mode_open(&w->degraded, w);
     push_trigger_open(&w->unreached, w);
     return 0;
 }
@@ -140,7 +140,7 @@ void im_lifecycle_close_worker(struct im *im, unsigned index, void (*closed)(voi
     presentity_close(w);
     room_status_close(w);
     orphans_close(&w->orphans);
-    degraded_mode_close(&w->outage);
+    degraded_mode_close(&w->degraded);
     push_trigger_close(&w->unreached);
     drain_close(&w->drain);
     position_batch_flush(w);

@@ -34,23 +34,23 @@ void peering_context_limits(const struct im_worker *w, const Peering__Item *item
                             uint8_t secret[APPLY_ROOM_SECRET_SIZE],
                             Store__PeerLimits *ret_limits)
 {
-    const struct im_settings *settings = im_worker_settings(w);
+    const struct cluster_settings *settings = im_worker_settings(w);
 
     ret_limits->inbox_max = settings->inbox_max;
     ret_limits->is_online_only = !settings->has_offline;
     ret_limits->is_unarchived = !settings->has_archive;
     ret_limits->is_messages_off = !settings->has_messages;
     ret_limits->roster_max = settings->roster_max;
-    ret_limits->is_approved = settings->has_auto_accept;
+    ret_limits->is_approved = settings->roster_auto_accept;
     if (item->body_case == PEERING__ITEM__BODY_ROOM_REQUEST) {
         entropy_fill(secret, APPLY_ROOM_SECRET_SIZE);
         ret_limits->secret = (ProtobufCBinaryData){APPLY_ROOM_SECRET_SIZE, secret};
         ret_limits->is_rooms_off = !settings->has_rooms;
-        ret_limits->may_create = settings->may_create_rooms;
-        ret_limits->rooms_max = settings->rooms_max;
-        ret_limits->occupants_max = settings->occupants_max;
-        ret_limits->entered_max = settings->rooms_entered_max;
-        ret_limits->made_max = settings->rooms_made_max;
+        ret_limits->may_create = settings->rooms_create == CLUSTER_SETTINGS_CREATE_ALL;
+        ret_limits->rooms_max = settings->rooms_count_max;
+        ret_limits->occupants_max = settings->rooms_occupants_max;
+        ret_limits->entered_max = settings->rooms_per_user_max;
+        ret_limits->made_max = settings->rooms_created_per_user_max;
     }
 }
 

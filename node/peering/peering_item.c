@@ -167,10 +167,10 @@ static bool item_has_shape(const Peering__Item *item)
 
     switch (item->body_case) {
     case PEERING__ITEM__BODY_STANZA:
-        return item_is_kind(item->stanza, is_durable ? PACKET_FAULT : PACKET_REPLY_FAULT);
+        return item_is_kind(item->stanza, is_durable ? PACKET_ERROR : PACKET_IQ_ERROR);
     case PEERING__ITEM__BODY_BOUNCE:
         return item->bounce->stanza && item->bounce->stanza->to[0] &&
-               item_is_kind(item->bounce->stanza, PACKET_REPLY_FAULT);
+               item_is_kind(item->bounce->stanza, PACKET_IQ_ERROR);
     case PEERING__ITEM__BODY_RELAYED:
         return item->relayed->stanza != NULL;
     case PEERING__ITEM__BODY_SUBSCRIPTION:
@@ -184,14 +184,14 @@ static bool item_has_shape(const Peering__Item *item)
     case PEERING__ITEM__BODY_ROOM_REQUEST:
         return is_durable &&
                (item->room_request->is_reset || strchr(item->room_request->from, '/')) &&
-               item_is_kind(item->room_request->stanza, PACKET_FAULT);
+               item_is_kind(item->room_request->stanza, PACKET_ERROR);
     case PEERING__ITEM__BODY_ROOM_UPDATE:
-        return is_durable && item_is_kind(item->room_update->stanza, PACKET_FAULT);
+        return is_durable && item_is_kind(item->room_update->stanza, PACKET_ERROR);
     case PEERING__ITEM__BODY_REVOCATIONS:
         return is_durable && strchr(item->revocations->user, '@');
     case PEERING__ITEM__BODY_MOVE:
         return is_durable && strchr(item->move->user, '@') && !strchr(item->move->user, '/') &&
-               item_is_kind(item->move->stanza, PACKET_FAULT);
+               item_is_kind(item->move->stanza, PACKET_ERROR);
     case PEERING__ITEM__BODY_PRESENCE:
     case PEERING__ITEM__BODY_EVENT:
     case PEERING__ITEM__BODY_LAST_ITEMS:

@@ -294,7 +294,7 @@ static void service_load(struct peering_service *s, bool has_links, struct arena
     struct cluster_settings settings;
 
     cluster_settings_get(&settings, c->view);
-    c->outage_ms = settings.peering_outage_ms;
+    c->outage_ms = settings.peering_outage_after_ms;
     c->expiry_ms = settings.peering_expiry_ms;
     c->queue_max = settings.peering_queue_max;
     Peering__Frame info = PEERING__FRAME__INIT;

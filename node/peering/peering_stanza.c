@@ -45,7 +45,7 @@ static void remote_answer_request(struct im_worker *w, const Peering__Stanza *fr
     if (!node || address_parse_in(p->to, &arena, &iq.to) < 0)
         return;
     const struct xml_node *payload = xml_node_child(node, NULL, NULL);
-    node = stanza_new(&arena, STANZA_IQ, p->kind == PACKET_GET ? STANZA_GET : STANZA_SET,
+    node = stanza_new(&arena, STANZA_IQ, p->kind == PACKET_IQ_GET ? STANZA_GET : STANZA_SET,
                       p->from, p->to, p->id);
     if (payload)
         xml_node_add(node, xml_node_copy(&arena, payload));
@@ -64,8 +64,9 @@ static bool remote_answer_vcard(struct im_worker *w, const Peering__Stanza *from
 {
     CLEANUP(arena_done) struct arena arena = {0};
     CLEANUP(strbuf_done) struct strbuf body = {0};
-    const struct xml_node *content =
-        from->occupant && p->kind == PACKET_GET ? peering_item_parse(from->body, &arena) : NULL;
+    const struct xml_node *content = from->occupant && p->kind == PACKET_IQ_GET
+                                         ? peering_item_parse(from->body, &arena)
+                                         : NULL;
 
     if (!content || !xml_node_child(content, "vCard", XMPP_NS_VCARD))
         return false;
@@ -76,8 +77,8 @@ static bool remote_answer_vcard(struct im_worker *w, const Peering__Stanza *from
                           : stanza_error_node(&arena, STANZA_ERROR_SERVICE_UNAVAILABLE, NULL),
                     SPAN(XMPP_NS_CLIENT));
     struct packet *answer =
-        packet_new(&(struct packet){.kind = vcard ? PACKET_REPLY : PACKET_REPLY_FAULT,
-                                    .class = PACKET_PASS,
+        packet_new(&(struct packet){.kind = vcard ? PACKET_IQ_RESULT : PACKET_IQ_ERROR,
+                                    .class = PACKET_TRANSIENT,
                                     .is_important = true,
                                     .from = p->to,
                                     .to = p->from,
@@ -157,7 +158,7 @@ static void remote_refuse_entry(struct im_worker *w, const Peering__RoomRequest 
                                             muc_iq_condition(0, result)));
     xml_writer_children(&body, content, SPAN(XMPP_NS_CLIENT));
     strbuf_printf(&from, "%s/%s", request->room, request->nick);
-    n->presence = presence_new(&(struct presence){.kind = PRESENCE_FAULT,
+    n->presence = presence_new(&(struct presence){.kind = PRESENCE_ERROR,
                                                   .from = strbuf_span(&from),
                                                   .to = span_text(request->from),
                                                   .body = strbuf_span(&body)});

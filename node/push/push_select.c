@@ -109,7 +109,8 @@ static bool select_is_quiet(const struct select_job *job, struct span user,
 static void select_notify(const struct select_job *job, const Admin__PushDevice *device,
                           const struct live_session *l, struct push_select_notice notice)
 {
-    const uint64_t delay_ms = job->worker->settings.unreached_ms, age_ms = job->event->age_ms;
+    const uint64_t delay_ms = job->worker->settings.unreached_after_ms,
+                   age_ms = job->event->age_ms;
 
     notice.index = job->event->index;
     if (notice.kind == PUSH_CONTENT_NONE || notice.index <= device->pushed_index ||

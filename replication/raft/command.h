@@ -22,6 +22,7 @@
 #include "base/util/arena.h"
 #include "base/util/span.h"
 #include "base/util/strbuf.h"
+#include "presenced/store/v1/store.cases.h"
 #include "presenced/store/v1/store.pb-c.h"
 
 enum {
@@ -37,10 +38,11 @@ enum {
 };
 
 /* A pointer to a command with this body: STORE_COMMAND(USER_PUT, user_put, &body). The command
- * lives until the end of the enclosing block, and borrows the body. */
+ * lives until the end of the enclosing block, and borrows the body. A tag and a field that do
+ * not belong together do not compile. */
 #define STORE_COMMAND(what, field, value)                                                      \
     (&(const Store__Command){.base = {.descriptor = &store__command__descriptor},              \
-                             .body_case = STORE__COMMAND__BODY_##what,                         \
+                             .body_case = STORE_COMMAND_##what##_##field,                      \
                              {.field = (value)}})
 
 struct command_header {

@@ -138,7 +138,7 @@ static inline void imcluster_make(struct imcluster *c)
         imworld_commit(&c->nodes[0], STORE_COMMAND(NODE_UP, node_up, &up));
         c->nodes[i].host = &c->nodes[0];
         c->nodes[i].replica = c->nodes[0].replica;
-        im_settings_init(&c->nodes[i].settings);
+        cluster_settings_reset(&c->nodes[i].settings);
         imworld_open_im(&c->nodes[i]);
     }
     for (int i = 0; i < IMCLUSTER_NODES; i++)

@@ -50,7 +50,7 @@ struct imworld {
     void (*post)(struct cluster_post *post, void *arg); /* sends to other nodes, or NULL */
     struct loop *loops[IMWORLD_WORKERS];
     struct im *im;
-    struct im_settings settings;
+    struct cluster_settings settings;
     unsigned closed_count;
     int open_count; /* the test's pending proposals */
     Store__Result__Outcome outcome;
@@ -115,7 +115,7 @@ static inline void imworld_failed(int rc, const char *why, void *arg)
     abort();
 }
 
-static inline void imworld_settings(struct im_settings *settings, void *arg)
+static inline void imworld_settings(struct cluster_settings *settings, void *arg)
 {
     *settings = ((struct imworld *)arg)->settings;
 }
@@ -230,7 +230,7 @@ static inline void imworld_open(struct imworld *w)
 static inline void imworld_make(struct imworld *w)
 {
     tempdir_make(&w->dir);
-    im_settings_init(&w->settings);
+    cluster_settings_reset(&w->settings);
     imworld_open(w);
     imworld_init_cluster(w);
     imworld_add_user(w, "alice@" IMWORLD_DOMAIN);
@@ -459,7 +459,7 @@ static inline void imclient_send(struct imclient *c, struct packet fields)
 static inline void imclient_say(struct imclient *c, const char *to, const char *text)
 {
     imclient_send(c, (struct packet){.kind = PACKET_CHAT,
-                                     .class = PACKET_KEEP,
+                                     .class = PACKET_ARCHIVED,
                                      .is_carbon_sent = true,
                                      .is_carbon_received = true,
                                      .is_important = true,
@@ -472,15 +472,15 @@ static inline void imclient_say(struct imclient *c, const char *to, const char *
 static inline void imclient_hint(struct imclient *c, const char *to, const char *text)
 {
     imclient_send(c, (struct packet){.kind = PACKET_CHAT,
-                                     .class = PACKET_PASS,
+                                     .class = PACKET_TRANSIENT,
                                      .to = span_text(to),
                                      .body = span_text(text)});
 }
 
 static inline void imclient_request(struct imclient *c, const char *to, const char *text)
 {
-    imclient_send(c, (struct packet){.kind = PACKET_SET,
-                                     .class = PACKET_PASS,
+    imclient_send(c, (struct packet){.kind = PACKET_IQ_SET,
+                                     .class = PACKET_TRANSIENT,
                                      .is_important = true,
                                      .to = span_text(to),
                                      .id = span_text(text),

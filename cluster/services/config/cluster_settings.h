@@ -105,26 +105,26 @@ struct cluster_settings {
     uint64_t stanza_max_unauthenticated; /* bytes */
     uint64_t rate;                       /* xmpp.rate, bytes per second */
     uint64_t burst;                      /* xmpp.burst, bytes */
-    uint64_t silence_ms;                 /* idle time before a client is pinged */
-    uint64_t answer_ms;                  /* xmpp.answer_within */
-    uint64_t unread_max;                 /* xmpp.unread_max, bytes */
-    uint32_t unread_stanzas;             /* xmpp.unread_stanzas */
-    uint64_t component_rate;             /* xmpp.component_rate, bytes per second */
-    bool pings_components;               /* xmpp.component_ping */
-    uint64_t bosh_wait_ms;               /* xmpp.bosh_wait */
-    uint32_t reach;                      /* xmpp.reach, recipients per second */
-    uint32_t work_ms;                    /* xmpp.work, per second */
-    uint32_t resources_max;              /* sessions per user */
-    uint32_t node_sessions;              /* capacity.node_sessions */
-    uint32_t alarm_percent;              /* capacity.alarm_percent */
-    uint32_t roster_max;                 /* contacts per user */
-    bool roster_auto_accept;             /* approve subscription requests automatically */
-    bool shows_offline_phone;            /* show the phones of users who are signed out */
+    uint64_t ping_after_idle_ms;         /* idle time before a client is pinged */
+    uint64_t answer_within_ms;
+    uint64_t unread_max;     /* xmpp.unread_max, bytes */
+    uint32_t unread_stanzas; /* xmpp.unread_stanzas */
+    uint64_t component_rate; /* xmpp.component_rate, bytes per second */
+    bool pings_components;   /* xmpp.component_ping */
+    uint64_t bosh_wait_ms;   /* xmpp.bosh_wait */
+    uint32_t recipients_per_second;
+    uint32_t cpu_ms_per_second;
+    uint32_t resources_max;   /* sessions per user */
+    uint32_t node_sessions;   /* capacity.node_sessions */
+    uint32_t alarm_percent;   /* capacity.alarm_percent */
+    uint32_t roster_max;      /* contacts per user */
+    bool roster_auto_accept;  /* approve subscription requests automatically */
+    bool shows_offline_phone; /* show the phones of users who are signed out */
     bool shows_out_of_office;
     bool has_temporary_presence; /* presence.temporary */
     uint32_t temporary_max;
     uint64_t temporary_lifetime_ms;
-    uint64_t admin_session_ms, audit_retention_ms;
+    uint64_t admin_session_lifetime_ms, audit_retention_ms;
     bool new_destination_needs_secret;
     uint32_t block_max;        /* blocked JIDs per user */
     uint32_t inbox_max;        /* waiting messages per user */
@@ -134,19 +134,19 @@ struct cluster_settings {
     uint64_t scrub_rate;       /* replication.scrub_rate, bytes per second */
     uint64_t log_retention_ms; /* replication.log_retention */
     char leader_site[64];      /* replication.leader_site */
-    uint64_t unreached_ms;     /* delay before a message counts as unreached */
-    uint32_t item_nodes_max;   /* PEP nodes per user */
-    uint32_t items_max;        /* items per PEP node */
-    uint64_t items_size_max;   /* published bytes per user */
-    bool has_rooms;            /* rooms.enabled */
-    uint32_t rooms_create;     /* enum cluster_settings_create */
-    uint32_t rooms_max;        /* rooms.count_max, per cluster */
-    uint32_t rooms_made_max;   /* rooms created by one user */
-    uint32_t rooms_occupants_max; /* people per room */
-    uint32_t rooms_entered_max;   /* rooms.per_user_max: rooms per session */
-    uint32_t rooms_history_max;   /* history messages sent on join */
+    uint64_t unreached_after_ms;         /* delay before a message counts as unreached */
+    uint32_t pep_nodes_max;              /* PEP nodes per user */
+    uint32_t pep_items_max;              /* items per PEP node */
+    uint64_t pep_size_max;               /* published bytes per user */
+    bool has_rooms;                      /* rooms.enabled */
+    uint32_t rooms_create;               /* enum cluster_settings_create */
+    uint32_t rooms_count_max;            /* rooms.count_max, per cluster */
+    uint32_t rooms_created_per_user_max; /* rooms created by one user */
+    uint32_t rooms_occupants_max;        /* people per room */
+    uint32_t rooms_per_user_max;         /* rooms per session */
+    uint32_t rooms_history_max;          /* history messages sent on join */
     struct cluster_settings_room room_defaults;
-    bool has_closed_team_rooms;                 /* rooms.team_members_only */
+    bool has_team_members_only;                 /* rooms.team_members_only */
     bool refuses_connections;                   /* failover.refuse_connections */
     bool names_nodes;                           /* failover.name_nodes */
     bool has_node_links;                        /* upload.node_links */
@@ -156,7 +156,7 @@ struct cluster_settings {
     uint32_t upload_keep_days;                  /* 0: forever */
     char upload_url[CLUSTER_SETTINGS_URL_SIZE]; /* "": https://upload.DOMAIN:PORT */
     uint32_t archive_days;                      /* 0: forever */
-    bool keeps_receipts;                        /* archive.receipts */
+    bool archives_receipts;                     /* archive.receipts */
     bool has_archive;                           /* archive.enabled */
     bool records_all;                           /* compliance.record_all */
     uint32_t grace_days;                        /* read_grace() has the period that applies */
@@ -168,7 +168,7 @@ struct cluster_settings {
     uint32_t search_results_max;                /* per search */
     bool has_registration;                      /* registration.enabled */
     bool has_removal;                           /* registration.removal */
-    uint32_t registrations_max;                 /* registration.per_hour, per IP address */
+    uint32_t registrations_per_hour;            /* registration.per_hour, per IP address */
     char registration_reserved[CLUSTER_SETTINGS_RESERVED_SIZE]; /* "admin root" */
     uint32_t auth_iterations;                                   /* for newly stored passwords */
     uint32_t password_length_min;                               /* characters */
@@ -183,10 +183,10 @@ struct cluster_settings {
     char
         calls_services[CLUSTER_SETTINGS_SERVICES_SIZE]; /* "stun:192.0.2.1 turn:turn.example" */
     char calls_secret[CLUSTER_SETTINGS_SECRET_SIZE];    /* shared with the TURN servers */
-    uint64_t calls_credential_life_ms;
-    bool has_calls, relays_web_calls;
-    uint64_t oauth_access_token_ms, oauth_refresh_token_ms;
-    uint64_t soap_session_ms, soap_relogin_min_ms, soap_relogin_max_ms;
+    uint64_t turn_credential_lifetime_ms;
+    bool has_calls, calls_relay_only;
+    uint64_t oauth_access_token_lifetime_ms, oauth_refresh_token_lifetime_ms;
+    uint64_t soap_session_lifetime_ms, soap_relogin_lower_limit_ms, soap_relogin_upper_limit_ms;
     char pws_callback_networks[CLUSTER_SETTINGS_NETWORKS_SIZE];
     char pws_callback_ca_file[CLUSTER_SETTINGS_URL_SIZE];
     uint32_t pws_request_rate, pws_contacts_max;
@@ -195,12 +195,12 @@ struct cluster_settings {
     uint64_t rename_forward_ms;
     bool oauth_enabled, oauth_match_ldap_entry, oauth_follow_ldap_password;
     bool uds_requires_authentication;
-    bool locks_synced_fields; /* directory.lock_synced_fields */
-    bool overrides_vcard;     /* directory.override_vcard */
-    uint32_t sender_rate;     /* messages.sender_per_minute; 0: no limit */
+    bool locks_synced_fields;   /* directory.lock_synced_fields */
+    bool overrides_vcard;       /* directory.override_vcard */
+    uint32_t sender_per_minute; /* messages.sender_per_minute; 0: no limit */
     bool has_web_chat;
     char public_url[CLUSTER_SETTINGS_ORIGIN_SIZE]; /* as written; see public_url.h */
-    uint64_t peering_outage_ms, peering_expiry_ms;
+    uint64_t peering_outage_after_ms, peering_expiry_ms;
     uint32_t peering_queue_max;
     bool peering_has_full_mesh;
     struct cluster_settings_federation federation;
@@ -214,11 +214,12 @@ struct cluster_settings {
     uint64_t sip_keepalive_interval_ms;
     uint32_t sip_keepalive; /* enum cluster_settings_keepalive */
     uint32_t sip_digest;    /* enum cluster_settings_digest */
-    uint32_t sip_subscriptions_max, sip_user_subscriptions_max;
-    uint32_t sip_user_registrations_max;
+    uint32_t sip_subscriptions_max, sip_subscriptions_per_user_max;
+    uint32_t sip_registrations_per_user_max;
     uint32_t sip_blf_watchers; /* enum cluster_settings_blf */
-    bool sip_forwards_requests, sip_has_registration_presence, sip_has_blf_pickup;
-    bool sip_details_need_trunk;
+    bool sip_forwards_subscription_requests, sip_has_presence_from_registration,
+        sip_has_blf_pickup;
+    bool sip_call_details_for_trunks_only;
     char sip_contact_host[CLUSTER_SETTINGS_URL_SIZE];
 };
 

@@ -269,8 +269,9 @@ static size_t rotation_stage_old(const struct rotation_job *job,
         if (job->is_revoking) {
             (void)object_batch_delete(batch, &kinds_oauth_key, span_text(row->name));
         } else if (row->expires_us == 0) {
-            row->expires_us = monoclock_wall_us() + 1000 * (settings.oauth_refresh_token_ms +
-                                                            settings.oauth_access_token_ms);
+            row->expires_us =
+                monoclock_wall_us() + 1000 * (settings.oauth_refresh_token_lifetime_ms +
+                                              settings.oauth_access_token_lifetime_ms);
             object_batch_put(batch, &kinds_oauth_key, row, OBJECT_BATCH_REPLACE)
                 ->row->expires_us = row->expires_us;
         }

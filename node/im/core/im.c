@@ -14,38 +14,6 @@
 #include "node/im/presence/pep_cache.h"
 #include "replication/replica.h"
 
-void im_settings_init(struct im_settings *ret_settings)
-{
-    *ret_settings = (struct im_settings){.sessions_max = 20,
-                                         .resume_window_ms = 300000,
-                                         .reach = 5000,
-                                         .work_ms = 250,
-                                         .roster_max = 2000,
-                                         .temporary_max = 200,
-                                         .temporary_ms = 86400000,
-                                         .blocked_max = 1000,
-                                         .inbox_max = 10000,
-                                         .spool_size_max = 256 << 20,
-                                         .has_messages = true,
-                                         .has_offline = true,
-                                         .has_archive = true,
-                                         .item_nodes_max = 256,
-                                         .items_max = 1000,
-                                         .items_size_max = 16 << 20,
-                                         .unreached_ms = 10000,
-                                         .silence_ms = 600000,
-                                         .answer_ms = 60000,
-                                         .unread_stanzas = 5000,
-                                         .unread_max = 4 << 20,
-                                         .has_rooms = true,
-                                         .may_create_rooms = true,
-                                         .rooms_max = 10000,
-                                         .rooms_made_max = 100,
-                                         .occupants_max = 1000,
-                                         .rooms_entered_max = 200,
-                                         .history_max = 50};
-}
-
 int im_new(const struct im_config *config, struct im **ret_im)
 {
     if (config->worker_count == 0 || !config->replica)
@@ -95,7 +63,7 @@ struct im *im_worker_im(const struct im_worker *w)
     return w->im;
 }
 
-const struct im_settings *im_worker_settings(const struct im_worker *w)
+const struct cluster_settings *im_worker_settings(const struct im_worker *w)
 {
     return &w->settings;
 }

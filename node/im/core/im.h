@@ -15,6 +15,7 @@
 
 #include "base/util/span.h"
 #include "base/util/strbuf.h"
+#include "cluster/services/config/cluster_settings.h"
 #include "node/im/session/session.h"
 #include "replication/read/routing.h"
 
@@ -25,47 +26,6 @@ struct loop;
 struct replica;
 struct spool;
 struct statedb_view;
-
-struct im_settings {
-    uint32_t sessions_max;      /* per user; beyond it one is replaced: 20 */
-    uint32_t resume_window_ms;  /* 300,000 */
-    uint32_t reach;             /* recipients per session and second: 5,000 */
-    uint32_t work_ms;           /* worker time per client and second: 250 */
-    uint32_t roster_max;        /* items per user: 2,000 */
-    bool has_auto_accept;       /* approve subscription requests automatically: false */
-    bool shows_offline_phone;   /* show the phones of users who are signed out: false */
-    bool refuses_calls;         /* calls.enabled is off: false */
-    bool has_blf_pickup;        /* busy lamps get the details of calls: false */
-    uint32_t blf_watchers;      /* enum cluster_settings_blf: contacts */
-    uint32_t blocked_max;       /* items per user: 1,000 */
-    uint32_t inbox_max;         /* waiting messages per user: 10,000 */
-    uint64_t spool_size_max;    /* bytes, see spool.h: 256 MiB */
-    uint32_t item_nodes_max;    /* PEP nodes per user: 256 */
-    uint32_t items_max;         /* items per PEP node: 1,000 */
-    uint64_t items_size_max;    /* published bytes per user: 16 MiB */
-    uint32_t unreached_ms;      /* see push_trigger.h: 10,000 */
-    uint32_t silence_ms;        /* idle time before a client is pinged: 600,000 */
-    uint32_t answer_ms;         /* timeout for a client's acknowledgement: 60,000 */
-    uint32_t unread_stanzas;    /* queued per client, see outbound_queue.h: 5,000 */
-    uint64_t unread_max;        /* queued bytes per client: 4 MiB */
-    bool has_messages;          /* users may send messages: true */
-    bool has_offline;           /* store messages for offline users: true */
-    bool pings_components;      /* xmpp.component_ping: false */
-    bool keeps_receipts;        /* receipts and chat markers are archived: false */
-    bool has_archive;           /* default for users without their own policy: true */
-    bool has_rooms;             /* true */
-    bool may_create_rooms;      /* joining a missing room creates it: true */
-    uint32_t rooms_max;         /* per cluster: 10,000 */
-    uint32_t rooms_made_max;    /* existing rooms created by one user: 100 */
-    uint32_t occupants_max;     /* per room: 1,000 */
-    uint32_t rooms_entered_max; /* per session: 200 */
-    bool has_temporary;         /* temporary presence subscriptions: false */
-    uint32_t temporary_max;     /* per user: 200 */
-    uint32_t temporary_ms;      /* their lifetime: 86,400,000 */
-    uint32_t history_max;       /* history messages sent on join: 50 */
-};
-/* Sets the defaults listed above. */
-void im_settings_init(struct im_settings *ret_settings);
 
 struct im_config {
     struct replica *replica; /* borrowed, outlives the core */
@@ -78,7 +38,7 @@ struct im_config {
     struct loop *replication_loop; /* for load_probe.h; may be NULL */
     /* Fills in the current settings; called on each worker when it opens and whenever a
      * setting has changed. NULL: the defaults. */
-    void (*load_settings)(struct im_settings *ret_settings, void *arg);
+    void (*load_settings)(struct cluster_settings *ret_settings, void *arg);
     /* Called on each worker when the node table is first read or changes. May be NULL. */
     void (*nodes_changed)(void *arg);
     /* Sends notes (Live__Note) to other nodes with cluster_post(); called from any thread. NULL
@@ -96,7 +56,7 @@ struct im_worker *im_worker_at(const struct im *im, unsigned index);
 struct loop *im_worker_loop(const struct im_worker *w);
 struct im *im_worker_im(const struct im_worker *w);
 /* The current settings. Call on the worker's thread. */
-const struct im_settings *im_worker_settings(const struct im_worker *w);
+const struct cluster_settings *im_worker_settings(const struct im_worker *w);
 
 struct replica *im_replica(const struct im *im);
 const struct statedb_view *im_view(const struct im *im); /* for reads, any thread */

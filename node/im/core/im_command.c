@@ -26,12 +26,12 @@ void im_command_borrow_put(const struct im_worker *w, const struct packet *p,
     ret_put->from = packet_borrowed(p->from);
     ret_put->to = packet_borrowed(p->to);
     ret_put->class_ =
-        p->class == PACKET_KEEP ? STORE__MESSAGE_CLASS__KEEP : STORE__MESSAGE_CLASS__QUEUE;
+        p->class == PACKET_ARCHIVED ? STORE__MESSAGE_CLASS__KEEP : STORE__MESSAGE_CLASS__QUEUE;
     ret_put->kind = packet_stored_kind(p);
     ret_put->body = (ProtobufCBinaryData){p->body.size, (uint8_t *)packet_borrowed(p->body)};
     ret_put->origin_id = packet_borrowed(p->origin_id);
     ret_put->id = packet_borrowed(p->id);
-    ret_put->is_transient = p->class == PACKET_PASS;
+    ret_put->is_transient = p->class == PACKET_TRANSIENT;
     ret_put->is_private = p->is_private;
     ret_put->lang = packet_borrowed(p->lang);
     ret_put->inbox_max = w->settings.inbox_max;
@@ -43,10 +43,10 @@ Store__Command *im_command_subscribe(const struct im_worker *w, struct span from
                                      const struct presence *p)
 {
     static const Store__SubscribeKind kinds[] = {
-        [PRESENCE_ASK] = STORE__SUBSCRIBE_KIND__SUBSCRIBE_ASK,
-        [PRESENCE_GRANT] = STORE__SUBSCRIBE_KIND__SUBSCRIBE_GRANT,
-        [PRESENCE_CANCEL] = STORE__SUBSCRIBE_KIND__SUBSCRIBE_CANCEL,
-        [PRESENCE_DENY] = STORE__SUBSCRIBE_KIND__SUBSCRIBE_DENY,
+        [PRESENCE_SUBSCRIBE] = STORE__SUBSCRIBE_KIND__SUBSCRIBE_ASK,
+        [PRESENCE_SUBSCRIBED] = STORE__SUBSCRIBE_KIND__SUBSCRIBE_GRANT,
+        [PRESENCE_UNSUBSCRIBE] = STORE__SUBSCRIBE_KIND__SUBSCRIBE_CANCEL,
+        [PRESENCE_UNSUBSCRIBED] = STORE__SUBSCRIBE_KIND__SUBSCRIBE_DENY,
     };
     Store__Subscribe *subscribe = mem_zeroed(1, sizeof(*subscribe));
     store__subscribe__init(subscribe);
@@ -55,9 +55,9 @@ Store__Command *im_command_subscribe(const struct im_worker *w, struct span from
     subscribe->kind = kinds[p->kind];
     subscribe->body = im_command_bytes(p->body);
     subscribe->items_max = w->settings.roster_max;
-    subscribe->is_approved = w->settings.has_auto_accept && im_is_local(w->im, from);
-    subscribe->is_denial_omitted =
-        p->kind == PRESENCE_ASK && read_node_has_level(im_view(w->im), LEVEL_OMITTED_DENIALS);
+    subscribe->is_approved = w->settings.roster_auto_accept && im_is_local(w->im, from);
+    subscribe->is_denial_omitted = p->kind == PRESENCE_SUBSCRIBE &&
+                                   read_node_has_level(im_view(w->im), LEVEL_OMITTED_DENIALS);
     Store__Command *command = mem_zeroed(1, sizeof(*command));
     store__command__init(command);
     *command = *STORE_COMMAND(SUBSCRIBE, subscribe, subscribe);

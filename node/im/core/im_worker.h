@@ -56,10 +56,11 @@ struct im_worker {
     struct im *im;
     unsigned index;
     struct loop *loop;
-    struct im_settings settings;
+    struct cluster_settings settings;
     struct hashmap users;    /* bare JID to struct user */
     struct hashmap sessions; /* id to struct session, while it can be resumed */
-    struct hashmap copies;   /* id to struct live_session: mirrors of other nodes' sessions */
+    struct hashmap
+        mirrors; /* id to struct live_session: the mirrors of other nodes' sessions */
     struct hashmap remote_places;  /* domain to struct remote_domain_place (remote_domain.h) */
     struct hashmap remote_domains; /* reachable remote domains (remote_presence.h) */
     struct hashmap peers;          /* peer cluster id to its presence (remote_peer.h) */
@@ -74,7 +75,7 @@ struct im_worker {
     struct position_batch positions;
     struct final_count final_counts;
     struct orphans orphans;
-    struct degraded_mode outage;
+    struct degraded_mode degraded;
     struct spool_backlog backlog;
     struct drain drain;
     struct live_send live_send;

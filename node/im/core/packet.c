@@ -48,8 +48,8 @@ struct packet *packet_new(const struct packet *fields)
 static enum packet_class packet_class_of(Store__MessageClass stored)
 {
     if (stored == STORE__MESSAGE_CLASS__KEEP)
-        return PACKET_KEEP;
-    return stored == STORE__MESSAGE_CLASS__QUEUE ? PACKET_QUEUE : PACKET_PASS;
+        return PACKET_ARCHIVED;
+    return stored == STORE__MESSAGE_CLASS__QUEUE ? PACKET_QUEUE : PACKET_TRANSIENT;
 }
 
 /* Fills in the room fields. The room is the bare JID that the stanza was addressed to. */
@@ -134,7 +134,7 @@ uint32_t packet_stored_kind(const struct packet *p)
 
 bool packet_needs_record(const struct packet *p, const struct statedb_view *view)
 {
-    return p->class == PACKET_PASS &&
+    return p->class == PACKET_TRANSIENT &&
            read_compliance_covers(view, packet_stored_kind(p), p->from, p->to);
 }
 

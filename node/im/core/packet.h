@@ -19,11 +19,11 @@ enum packet_kind {
     PACKET_CHAT = 1,
     PACKET_HEADLINE = 2,
     PACKET_GROUPCHAT = 3,
-    PACKET_FAULT = 4,       /* error reply to a message */
-    PACKET_GET = 5,         /* read request */
-    PACKET_SET = 6,         /* write request */
-    PACKET_REPLY = 7,       /* reply to a request */
-    PACKET_REPLY_FAULT = 8, /* error reply to a request */
+    PACKET_ERROR = 4, /* error reply to a message */
+    PACKET_IQ_GET = 5,
+    PACKET_IQ_SET = 6,
+    PACKET_IQ_RESULT = 7,
+    PACKET_IQ_ERROR = 8,
     /* PEP event (pep_notify.h), never stored. The body is a packed Store__FeedRow whose body is
      * the item's payload. */
     PACKET_EVENT = 9,
@@ -38,7 +38,7 @@ enum packet_kind {
      * so that it keeps its place among the room's messages. Level 2. */
     PACKET_AVAILABLE = 13,
     PACKET_UNAVAILABLE = 14,
-    PACKET_PRESENCE_FAULT = 15,
+    PACKET_PRESENCE_ERROR = 15,
     /* Another server's stanza on its way to a peer cluster's link; never stored. The body is a
      * packed Peering__Item. A request's origin_id is the payload of the error that its sender
      * gets if there is no link. Level 4. */
@@ -48,9 +48,9 @@ enum { PACKET_KINDS = 17 };
 
 /* Storage class, which decides what happens if the recipient is offline (rules.md: M1). */
 enum packet_class {
-    PACKET_PASS,  /* transient: in the log only for the compliance record */
-    PACKET_KEEP,  /* archive and inbox */
-    PACKET_QUEUE, /* inbox only, erased when acknowledged */
+    PACKET_TRANSIENT, /* transient: in the log only for the compliance record */
+    PACKET_ARCHIVED,  /* archive and inbox */
+    PACKET_QUEUE,     /* inbox only, erased when acknowledged */
 };
 
 /* How a session receives it: plain, or as a carbon (XEP-0280). */
@@ -152,15 +152,15 @@ static inline struct span packet_optional(const char *text)
 
 static inline bool packet_is_request(const struct packet *p)
 {
-    return p->kind == PACKET_GET || p->kind == PACKET_SET;
+    return p->kind == PACKET_IQ_GET || p->kind == PACKET_IQ_SET;
 }
 static inline bool packet_is_message(const struct packet *p)
 {
-    return p->kind <= PACKET_FAULT;
+    return p->kind <= PACKET_ERROR;
 }
 static inline bool packet_is_presence(const struct packet *p)
 {
-    return p->kind >= PACKET_AVAILABLE && p->kind <= PACKET_PRESENCE_FAULT;
+    return p->kind >= PACKET_AVAILABLE && p->kind <= PACKET_PRESENCE_ERROR;
 }
 
 /* Maps a reason received from another node to the static string of frontend.h. Unknown reasons

@@ -65,10 +65,10 @@ enum presence_temporary presence_temporary_of(const char *name)
 struct presence *presence_of_row(const Store__FeedRow *row, struct span to)
 {
     static const enum presence_kind kinds[] = {
-        [STORE__SUBSCRIBE_KIND__SUBSCRIBE_ASK] = PRESENCE_ASK,
-        [STORE__SUBSCRIBE_KIND__SUBSCRIBE_GRANT] = PRESENCE_GRANT,
-        [STORE__SUBSCRIBE_KIND__SUBSCRIBE_CANCEL] = PRESENCE_CANCEL,
-        [STORE__SUBSCRIBE_KIND__SUBSCRIBE_DENY] = PRESENCE_DENY,
+        [STORE__SUBSCRIBE_KIND__SUBSCRIBE_ASK] = PRESENCE_SUBSCRIBE,
+        [STORE__SUBSCRIBE_KIND__SUBSCRIBE_GRANT] = PRESENCE_SUBSCRIBED,
+        [STORE__SUBSCRIBE_KIND__SUBSCRIBE_CANCEL] = PRESENCE_UNSUBSCRIBE,
+        [STORE__SUBSCRIBE_KIND__SUBSCRIBE_DENY] = PRESENCE_UNSUBSCRIBED,
     };
     if (row->subscription < STORE__SUBSCRIBE_KIND__SUBSCRIBE_ASK ||
         row->subscription > STORE__SUBSCRIBE_KIND__SUBSCRIBE_DENY)

@@ -15,12 +15,12 @@
 enum presence_kind {
     PRESENCE_AVAILABLE,
     PRESENCE_UNAVAILABLE,
-    PRESENCE_ASK,    /* subscribe */
-    PRESENCE_GRANT,  /* subscribed */
-    PRESENCE_CANCEL, /* unsubscribe */
-    PRESENCE_DENY,   /* unsubscribed */
-    PRESENCE_FAULT,  /* error reply to one of the above */
-    PRESENCE_PROBE,  /* probe from or to a remote domain (remote_domain.h) */
+    PRESENCE_SUBSCRIBE,
+    PRESENCE_SUBSCRIBED,
+    PRESENCE_UNSUBSCRIBE,
+    PRESENCE_UNSUBSCRIBED,
+    PRESENCE_ERROR, /* error reply to one of the above */
+    PRESENCE_PROBE, /* probe from or to a remote domain (remote_domain.h) */
 };
 enum { PRESENCE_KINDS = PRESENCE_PROBE + 1 };
 
@@ -59,5 +59,5 @@ enum presence_temporary presence_temporary_of(const char *name);
 
 static inline bool presence_is_subscription(const struct presence *p)
 {
-    return p->kind >= PRESENCE_ASK && p->kind <= PRESENCE_DENY;
+    return p->kind >= PRESENCE_SUBSCRIBE && p->kind <= PRESENCE_UNSUBSCRIBED;
 }

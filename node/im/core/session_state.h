@@ -50,7 +50,7 @@ struct session {
     /* advertised resume window; a shorter setting does not reduce it */
     uint32_t window_reported_ms;
     bool is_page_closed; /* its client will not resume it, but a reload may replace it */
-    struct fanout_limit reach;
+    struct fanout_limit fanout;
 
     /* Output to the client. */
     struct outbound_queue outbound;

@@ -348,7 +348,7 @@ bool user_blocks(struct user *u, enum read_privacy_kind kind, struct span addres
 
 enum read_privacy_kind user_packet_kind(const struct packet *p)
 {
-    if (p->kind >= PACKET_GET && p->kind <= PACKET_REPLY_FAULT)
+    if (p->kind >= PACKET_IQ_GET && p->kind <= PACKET_IQ_ERROR)
         return READ_PRIVACY_IQ;
     return p->kind >= PACKET_AVAILABLE ? READ_PRIVACY_PRESENCE_IN : READ_PRIVACY_MESSAGE;
 }

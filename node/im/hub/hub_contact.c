@@ -152,7 +152,7 @@ static void hub_contact_take(struct hub_contact *c, struct presence *p)
 void hub_contact_received(struct im_worker *w, struct span user, struct presence *p)
 {
     if (p->kind != PRESENCE_AVAILABLE && p->kind != PRESENCE_UNAVAILABLE &&
-        p->kind != PRESENCE_FAULT)
+        p->kind != PRESENCE_ERROR)
         return;
     SLIST_EACH (link, &w->hubs, entry) {
         const struct hashmap *contacts = hashmap_find(&link->contacts, user);

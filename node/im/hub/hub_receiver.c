@@ -121,7 +121,7 @@ static void hub_receiver_render_presence(void *arg, const struct presence *p,
                                          struct strbuf *out)
 {
     (void)arg;
-    if (p->kind != PRESENCE_ASK)
+    if (p->kind != PRESENCE_SUBSCRIBE)
         return;
     strbuf_add_byte(out, HUB_RECEIVER_REQUEST);
     strbuf_add(out, p->from);

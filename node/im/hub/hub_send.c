@@ -91,7 +91,7 @@ static void hub_send_propose(struct hub_send_call *c, struct im_worker *w)
     }
     c->proposal.home = w->loop;
     c->proposal.answered = hub_send_answered;
-    if (w->outage.is_on || replica_propose(im_replica(w->im), &c->proposal) < 0)
+    if (w->degraded.is_on || replica_propose(im_replica(w->im), &c->proposal) < 0)
         hub_send_finish(c, ERR_FULL, NULL);
     else
         w->pending++;
@@ -121,7 +121,7 @@ static void hub_send_spool(struct hub_send_call *c, struct im_worker *w)
 /* Whether it is an error for a resource of a local user that has no session. */
 static bool hub_send_has_no_addressee(struct im_worker *w, const struct packet *p)
 {
-    if (p->kind != PACKET_FAULT || !user_is_enabled(w->im, im_bare(p->to)))
+    if (p->kind != PACKET_ERROR || !user_is_enabled(w->im, im_bare(p->to)))
         return false;
     const struct user *u = user_find(w, im_bare(p->to));
     return !u || !user_live(u, im_resource(p->to));
@@ -155,7 +155,7 @@ static void hub_send_run(struct hub_link_call *call)
         hub_send_finish(c, ERR_FULL, NULL);
     else if (c->packet && !w->settings.has_messages)
         hub_send_finish(c, ERR_DENIED, "forbidden");
-    else if (c->packet && c->packet->class == PACKET_PASS)
+    else if (c->packet && c->packet->class == PACKET_TRANSIENT)
         hub_send_transient(c, w);
     else if (c->packet && spool_send_is_required(w))
         hub_send_spool(c, w);

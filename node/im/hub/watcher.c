@@ -185,7 +185,8 @@ static void watcher_requested(void *arg, int rc, const char *reason)
 static void watcher_request(const struct watcher *w)
 {
     const struct span presentity = watcher_presentity(w);
-    const struct presence ask = {.kind = PRESENCE_ASK, .from = w->subscriber, .to = presentity};
+    const struct presence ask = {
+        .kind = PRESENCE_SUBSCRIBE, .from = w->subscriber, .to = presentity};
     struct watcher_request *request = mem_zeroed(1, sizeof(*request));
     request->hub = w->group->hub;
     request->key = mem_text(w->group->key, strlen(w->group->key));

@@ -16,7 +16,7 @@ static struct packet *announcement_packet(const struct im_worker *w,
     const size_t size = store__announce__get_packed_size(announce);
     body.size = store__announce__pack(announce, (uint8_t *)strbuf_reserve(&body, size));
     return packet_new(&(struct packet){.kind = PACKET_ANNOUNCEMENT,
-                                       .class = PACKET_PASS,
+                                       .class = PACKET_TRANSIENT,
                                        .is_important = true,
                                        .from = im_domain(w->im),
                                        .to = im_domain(w->im),

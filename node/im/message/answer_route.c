@@ -11,8 +11,8 @@
 static bool answer_route_is_answer(const struct packet *p)
 {
     return !early_delivery_is(p) && !p->spool_sequence &&
-           (p->kind == PACKET_REPLY || p->kind == PACKET_REPLY_FAULT ||
-            p->kind == PACKET_FAULT || p->kind == PACKET_NORMAL);
+           (p->kind == PACKET_IQ_RESULT || p->kind == PACKET_IQ_ERROR ||
+            p->kind == PACKET_ERROR || p->kind == PACKET_NORMAL);
 }
 
 /* Returns false unless the stanza is an answer to a full JID. */

@@ -70,7 +70,7 @@ static bool degraded_send_can_spool_transient(const struct im_worker *w)
 
 bool degraded_send_spools_transient(const struct im_worker *w, const struct packet *p)
 {
-    return w->outage.is_on && span_is_none(p->room) &&
+    return w->degraded.is_on && span_is_none(p->room) &&
            read_compliance_is_content(packet_stored_kind(p)) &&
            read_compliance_is_on(im_view(w->im)) && degraded_send_can_spool_transient(w);
 }
@@ -85,7 +85,7 @@ static bool degraded_send_is_spoolable(const struct pending_op *op)
 bool degraded_send_is_acknowledged(const struct session *s)
 {
     const struct im_worker *w = s->worker;
-    return w->has_spool && w->outage.is_on && (w->outage.is_total || s->live.epoch == 0);
+    return w->has_spool && w->degraded.is_on && (w->degraded.is_total || s->live.epoch == 0);
 }
 
 /* Completes an operation that will not be proposed, or whose proposal is no longer awaited. */
@@ -102,7 +102,7 @@ static void degraded_send_bounce(struct pending_op *op, const char *reason)
     struct session *s = op->session;
     pending_op_will_refuse(op);
     inbound_seq_refused(&s->inbound, op->n);
-    if (op->packet->kind != PACKET_FAULT) /* never reply to an error */
+    if (op->packet->kind != PACKET_ERROR) /* never reply to an error */
         session_output_refusal(s, op->packet, reason, op->n);
 }
 
@@ -130,7 +130,7 @@ static void degraded_send_spooled(void *arg, const char *refusal, uint64_t seque
 static void degraded_send_spool(struct pending_op *op)
 {
     struct session *s = op->session;
-    const bool may_move = s->is_resumable && !s->worker->outage.is_total;
+    const bool may_move = s->is_resumable && !s->worker->degraded.is_total;
     /* Also in a pair, a client that has left may have a claim in flight at the other node. */
     const bool may_be_claimed = may_move || (s->is_resumable && !s->frontend);
     const struct spool_send_options options = {
@@ -177,7 +177,7 @@ bool degraded_send_has_pending(struct im_worker *w, struct span user)
         if (s->is_resumable && s->outbound.has_acks &&
             s->live.local_n > MAX(s->safe_applied, s->live.safe))
             return true;
-    return w->outage.is_on || (spool && spool_is_catching_up(spool));
+    return w->degraded.is_on || (spool && spool_is_catching_up(spool));
 }
 
 bool degraded_send_holds(const struct pending_op *op)
@@ -224,10 +224,10 @@ static bool degraded_send_must_divert(const struct pending_op *op, bool is_spool
     if (op->is_withdrawn || (!op->packet && !op->command) || pending_op_room(op))
         return false;
     if (degraded_send_is_spoolable(op))
-        return is_spool_required && (w->outage.is_on || !degraded_send_is_in_flight(op));
+        return is_spool_required && (w->degraded.is_on || !degraded_send_is_in_flight(op));
     if (op->is_proposed)
-        return w->has_spool && w->outage.is_lasting;
-    return w->outage.is_on;
+        return w->has_spool && w->degraded.is_lasting;
+    return w->degraded.is_on;
 }
 
 void degraded_send_divert(struct session *s)
@@ -238,11 +238,11 @@ void degraded_send_divert(struct session *s)
     const bool is_spool_required =
         spool_send_is_required(w) || (w->has_spool && s->live.epoch == 0);
 
-    if ((!is_spool_required && !w->outage.is_on) || s->is_diverting || s->is_fenced ||
+    if ((!is_spool_required && !w->degraded.is_on) || s->is_diverting || s->is_fenced ||
         s->is_dropped)
         return;
     s->is_diverting = true;
-    if (w->outage.is_on)
+    if (w->degraded.is_on)
         set_aside_session(s);
     /* Completing an operation may free others, so the search restarts each time. */
     for (struct pending_op *op = TAILQ_FIRST(&s->ops); op;) {
@@ -279,7 +279,7 @@ void degraded_send_session(struct session *s)
         live_session_takes_messages(&s->live))
         inbox_flush(s);
     degraded_send_divert(s);
-    if (w->has_spool && w->outage.is_lasting && outbound_queue_waive_marks(&s->outbound))
+    if (w->has_spool && w->degraded.is_lasting && outbound_queue_waive_marks(&s->outbound))
         session_output_pump(s);
     session_input_moved(s);
 }
@@ -292,5 +292,5 @@ void degraded_send_taken(struct session *s, uint64_t n, const struct send_marks_
     if (!op)
         return;
     op->is_early_taken = true;
-    pending_op_add_taker(op, by);
+    pending_op_add_mark(op, by);
 }

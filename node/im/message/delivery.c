@@ -23,9 +23,9 @@ static enum delivery_end delivery_no_recipient(const struct packet *p)
     switch (p->kind) {
     case PACKET_NORMAL:
     case PACKET_CHAT:
-        return p->class == PACKET_PASS ? DELIVERY_DROP : DELIVERY_STORED;
+        return p->class == PACKET_TRANSIENT ? DELIVERY_DROP : DELIVERY_STORED;
     case PACKET_HEADLINE:
-    case PACKET_FAULT:
+    case PACKET_ERROR:
     case PACKET_EVENT:
     case PACKET_ROOM:
     case PACKET_ANNOUNCEMENT:
@@ -33,13 +33,13 @@ static enum delivery_end delivery_no_recipient(const struct packet *p)
     case PACKET_RELAYED:
     case PACKET_AVAILABLE:
     case PACKET_UNAVAILABLE:
-    case PACKET_PRESENCE_FAULT:
-    case PACKET_REPLY:
-    case PACKET_REPLY_FAULT:
+    case PACKET_PRESENCE_ERROR:
+    case PACKET_IQ_RESULT:
+    case PACKET_IQ_ERROR:
         return DELIVERY_DROP;
     case PACKET_GROUPCHAT:
-    case PACKET_GET:
-    case PACKET_SET:
+    case PACKET_IQ_GET:
+    case PACKET_IQ_SET:
         return DELIVERY_BOUNCE;
     }
     return DELIVERY_DROP;
@@ -58,7 +58,7 @@ static bool delivery_is_for_all(const struct packet *p, bool is_bare)
 {
     /* A service's transient message, such as an archive result, is only for the session that
      * asked (RFC 6121, 8.5.3.2.1). */
-    if (p->kind == PACKET_NORMAL && p->class == PACKET_PASS && !p->is_important &&
+    if (p->kind == PACKET_NORMAL && p->class == PACKET_TRANSIENT && !p->is_important &&
         span_is_none(im_resource(p->from)))
         return is_bare;
     if (p->kind == PACKET_NORMAL || p->kind == PACKET_CHAT)
@@ -207,11 +207,11 @@ void delivery_reserve(struct im_worker *w, struct span user, struct packet *p,
 {
     struct user *u = user_find(w, user);
     struct delivery_plan plan;
-    size_t asked[PENDING_OP_TAKERS_MAX], count = 0;
+    size_t asked[PENDING_OP_MARKS_MAX], count = 0;
     plan.count = 0;
     if (u && !user_blocks_packet(u, p))
         (void)delivery_make_plan(u, p, &plan);
-    for (size_t i = 0; i < plan.count && count < PENDING_OP_TAKERS_MAX; i++) {
+    for (size_t i = 0; i < plan.count && count < PENDING_OP_MARKS_MAX; i++) {
         const struct live_session *l = plan.live_sessions[i];
         if (plan.shares[i] != DELIVERY_SKIP && l->has_marks && l->has_client &&
             (l->session || im_worker_has_peer(w, l->node_id, l->node_epoch)))
@@ -230,7 +230,7 @@ void delivery_reserve(struct im_worker *w, struct span user, struct packet *p,
 
 void delivery_bounce(struct im_worker *w, struct packet *p, const char *reason)
 {
-    if (p->kind == PACKET_FAULT || p->kind == PACKET_REPLY || p->kind == PACKET_REPLY_FAULT)
+    if (p->kind == PACKET_ERROR || p->kind == PACKET_IQ_RESULT || p->kind == PACKET_IQ_ERROR)
         return; /* never bounce an error or a reply */
     struct actor_msg *n = actor_msg_new(ACTOR_MSG_BOUNCE);
     actor_msg_add_user(n, im_bare(p->from));

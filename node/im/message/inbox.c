@@ -43,7 +43,7 @@ static bool inbox_is_held(const struct session *wants, uint64_t index)
 void inbox_flush(struct session *s)
 {
     const uint64_t position = s->worker->feed.position;
-    if (s->is_resuming && (s->live.epoch || !s->worker->outage.is_total))
+    if (s->is_resuming && (s->live.epoch || !s->worker->degraded.is_total))
         return;
     s->flushed_to = position;
     int rc = 0;

@@ -80,7 +80,7 @@ void position_batch_flush(struct im_worker *w)
     options.items_max = UINT32_MAX;
     options.last = STORE__ITEM_LAST__LAST_NEVER;
     change.items_max = READ_CONVERSATION_ITEMS_MAX;
-    change.size_max = w->settings.items_size_max + READ_CONVERSATION_SIZE_MAX;
+    change.size_max = w->settings.pep_size_max + READ_CONVERSATION_SIZE_MAX;
     change.batch = arena_zeroed(&b->arena, 2 * b->count * sizeof(void *));
     for (size_t i = 0; i < b->count; i++) {
         const struct position_batch_item *item = &b->items[i];

@@ -15,7 +15,7 @@
 
 static uint64_t push_trigger_slot_ms(const struct push_trigger *u)
 {
-    const uint64_t ms = u->worker->settings.unreached_ms / PUSH_TRIGGER_SLOTS;
+    const uint64_t ms = u->worker->settings.unreached_after_ms / PUSH_TRIGGER_SLOTS;
     return ms ? ms : 1;
 }
 
@@ -57,7 +57,7 @@ static void push_trigger_handle(struct push_trigger *u, const struct push_trigge
 
     if (event->row->kind == STORE__FEED_ROW__KIND__MESSAGE &&
         event->message->class_ == STORE__MESSAGE_CLASS__KEEP &&
-        event->age_ms < u->worker->settings.unreached_ms + PUSH_TRIGGER_GAP_MS)
+        event->age_ms < u->worker->settings.unreached_after_ms + PUSH_TRIGGER_GAP_MS)
         push_trigger_put(u, event->index, span_text(event->row->user),
                          MIN(age, PUSH_TRIGGER_SLOTS));
     if (u->notify)
@@ -119,7 +119,7 @@ static bool push_trigger_take_row(uint64_t index, const Store__FeedRow *row,
     if (message && now_us > message->stamp_us)
         event.age_ms = (now_us - message->stamp_us) / 1000;
     if (push_trigger_is_ours(u, row, message) &&
-        event.age_ms < u->worker->settings.unreached_ms + PUSH_TRIGGER_REPEAT_MS)
+        event.age_ms < u->worker->settings.unreached_after_ms + PUSH_TRIGGER_REPEAT_MS)
         push_trigger_handle(u, &event);
     return true;
 }
@@ -127,7 +127,7 @@ static bool push_trigger_take_row(uint64_t index, const Store__FeedRow *row,
 static void push_trigger_take_over(struct push_trigger *u)
 {
     const struct im_worker *w = u->worker;
-    const uint64_t back_ms = w->settings.unreached_ms + PUSH_TRIGGER_REPEAT_MS;
+    const uint64_t back_ms = w->settings.unreached_after_ms + PUSH_TRIGGER_REPEAT_MS;
     const uint64_t now_ms = im_worker_now_ms(w);
     const uint64_t position = w->feed.position;
     const uint64_t most =

@@ -385,9 +385,9 @@ struct packet *availability_direct(struct session *s, uint64_t n, struct presenc
     const struct span to = p->to;
     const bool is_known = im_realm(s->worker->im, to) != ROUTING_ELSEWHERE;
     const bool is_blocked = user_hides_from(s->user, &s->live, to, true);
-    if (!is_known || p->kind == PRESENCE_FAULT || is_blocked) {
+    if (!is_known || p->kind == PRESENCE_ERROR || is_blocked) {
         const bool is_quiet = p->kind != PRESENCE_AVAILABLE;
-        const struct presence fault = {.kind = PRESENCE_FAULT,
+        const struct presence fault = {.kind = PRESENCE_ERROR,
                                        .from = to,
                                        .to = session_info_address(s),
                                        .id = p->id,

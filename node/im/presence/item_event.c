@@ -33,7 +33,7 @@ struct packet *item_event_new(const Store__FeedRow *row, uint64_t stamp_us)
     item_event_subject(&shown, &subject);
     store__feed_row__pack(&shown, (uint8_t *)strbuf_reserve(&body, size));
     return packet_new(&(struct packet){.kind = PACKET_EVENT,
-                                       .class = PACKET_PASS,
+                                       .class = PACKET_TRANSIENT,
                                        .from = span_text(row->user),
                                        .origin_id = strbuf_span(&subject),
                                        .body = span_of(body.data, size),

@@ -116,7 +116,7 @@ void presentity_lease_remote(struct im_worker *w, struct span subscriber,
  * that of a directory group without presence. */
 static bool presentity_admits(const struct im_worker *w, struct span user, struct span watcher)
 {
-    bool is_approved = w->settings.has_auto_accept;
+    bool is_approved = w->settings.roster_auto_accept;
     READ_OWNED Store__RosterRow *row = NULL;
 
     if (!is_approved && read_roster_item(im_view(w->im), user, im_bare(watcher), &row) == 1)
@@ -128,7 +128,7 @@ static bool presentity_admits(const struct im_worker *w, struct span user, struc
                                            &supplied) == 0 &&
                       supplied.is_approved;
     }
-    return w->settings.has_temporary &&
+    return w->settings.has_temporary_presence &&
            presentity_permission(w->im, user, im_bare(watcher), is_approved) ==
                WATCHER_ACTIVE &&
            read_privacy_blocks(im_view(w->im), user, READ_PRIVACY_PRESENCE_OUT, watcher) == 0;
@@ -218,9 +218,9 @@ static uint32_t presentity_send_state(struct im_worker *w, struct span user,
         return 0;
     if (permission != WATCHER_NO_USER)
         access = (permission == WATCHER_ACTIVE ? PEER_STATE_CONTACT : 0U) |
-                 (w->settings.has_auto_accept ? PEER_STATE_PRESENCE : 0U) |
-                 (w->settings.has_blf_pickup ? PEER_STATE_PICKUP : 0U) |
-                 (lamp_policy_approves(view, w->settings.blf_watchers, user, subscriber)
+                 (w->settings.roster_auto_accept ? PEER_STATE_PRESENCE : 0U) |
+                 (w->settings.sip_has_blf_pickup ? PEER_STATE_PICKUP : 0U) |
+                 (lamp_policy_approves(view, w->settings.sip_blf_watchers, user, subscriber)
                       ? PEER_STATE_LAMP
                       : 0U);
     if (permission == WATCHER_BLOCKED)
@@ -342,8 +342,8 @@ void presentity_take_temporary(struct im_worker *w, struct presence *p)
         return;
     const bool is_hub = presentity_is_hub(p->from);
     const struct span watcher = span_of(p->from.ptr, p->from.size + 1);
-    if ((is_hub || w->settings.has_temporary) && w->leases.count < PRESENTITY_LEASES_MAX &&
-        user_is_enabled(w->im, user))
+    if ((is_hub || w->settings.has_temporary_presence) &&
+        w->leases.count < PRESENTITY_LEASES_MAX && user_is_enabled(w->im, user))
         presentity_lease(w, user, p->from);
     if (!is_hub)
         presentity_send_list(w, user, watcher);

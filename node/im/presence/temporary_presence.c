@@ -254,7 +254,7 @@ void temporary_presence_peer_changed(struct im_worker *w, uint64_t peer, bool is
 
 bool temporary_presence_is_possible(const struct im_worker *w, struct span presentity)
 {
-    if (!w->settings.has_temporary || w->is_closing ||
+    if (!w->settings.has_temporary_presence || w->is_closing ||
         presentity.size > TEMPORARY_PRESENCE_ADDRESS_MAX ||
         span_index(presentity, '@') == presentity.size)
         return false;
@@ -273,19 +273,19 @@ static size_t temporary_count(const struct user *u)
 
 void temporary_presence_subscribe(struct session *s, struct span presentity)
 {
-    const struct im_settings *settings = &s->worker->settings;
+    const struct cluster_settings *settings = &s->worker->settings;
 
     if (s->is_ending || !temporary_presence_is_possible(s->worker, presentity))
         return;
     if (!hashmap_find(&s->live.watched, presentity) &&
         temporary_count(s->user) >= settings->temporary_max) {
-        temporary_output(s, (struct presence){.kind = PRESENCE_FAULT,
+        temporary_output(s, (struct presence){.kind = PRESENCE_ERROR,
                                               .from = presentity,
                                               .reason = "resource-constraint"});
         return;
     }
     struct live_session_watch *watch = live_session_watch(&s->live, presentity);
-    watch->expires_us = wallclock_us() + settings->temporary_ms * UINT64_C(1000);
+    watch->expires_us = wallclock_us() + settings->temporary_lifetime_ms * UINT64_C(1000);
     watch->owes_state = true;
     temporary_start(s, presentity, watch);
     temporary_schedule(s)->is_changed = true;

@@ -162,7 +162,7 @@ static void remote_domain_receive_news(struct im_worker *w, uint64_t from,
 
 static void remote_domain_refuse_relayed(struct im_worker *w, const struct packet *p)
 {
-    struct packet *error = packet_new(&(struct packet){.kind = PACKET_REPLY_FAULT,
+    struct packet *error = packet_new(&(struct packet){.kind = PACKET_IQ_ERROR,
                                                        .from = p->to,
                                                        .to = p->from,
                                                        .id = p->id,
@@ -390,7 +390,7 @@ void remote_domain_send(struct remote_domain *g, struct packet *p)
     struct im_worker *w = g->worker;
     if (!w->is_open || w->is_closing)
         return;
-    if ((p->class != PACKET_PASS || packet_needs_record(p, im_view(w->im))) &&
+    if ((p->class != PACKET_TRANSIENT || packet_needs_record(p, im_view(w->im))) &&
         im_is_local(w->im, p->to))
         remote_input_message(&g->place->ops, p);
     else

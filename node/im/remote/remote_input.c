@@ -103,7 +103,7 @@ static void remote_input_refuse(struct im_worker *w, const struct remote_input *
         delivery_bounce(w, op->packet, reason);
         return;
     }
-    const struct presence fault = {.kind = PRESENCE_FAULT,
+    const struct presence fault = {.kind = PRESENCE_ERROR,
                                    .from = asked ? span_text(asked->to) : op->presence->to,
                                    .to = asked ? span_text(asked->from) : op->presence->from,
                                    .id = asked ? op->id : op->presence->id,
@@ -116,7 +116,7 @@ static void remote_input_refuse(struct im_worker *w, const struct remote_input *
 
 static bool remote_input_is_transient(const struct remote_input *op)
 {
-    return op->packet && op->packet->class == PACKET_PASS;
+    return op->packet && op->packet->class == PACKET_TRANSIENT;
 }
 
 /* Finishes a durable stanza that was applied or has failed. */

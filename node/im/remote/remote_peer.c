@@ -143,7 +143,7 @@ static void remote_peer_presence(struct im_worker *w, struct remote_peer *peer,
     static const enum presence_kind kinds[] = {
         [PEERING__PRESENCE__KIND__AVAILABLE] = PRESENCE_AVAILABLE,
         [PEERING__PRESENCE__KIND__UNAVAILABLE] = PRESENCE_UNAVAILABLE,
-        [PEERING__PRESENCE__KIND__ERROR] = PRESENCE_FAULT,
+        [PEERING__PRESENCE__KIND__ERROR] = PRESENCE_ERROR,
         [PEERING__PRESENCE__KIND__PROBE] = PRESENCE_PROBE};
     const enum presence_temporary temporary = peer->id == ROUTING_FEDERATION
                                                   ? PRESENCE_ORDINARY
@@ -174,7 +174,7 @@ static void remote_peer_presence(struct im_worker *w, struct remote_peer *peer,
         presence_unref(p);
         return;
     }
-    const bool is_tracked = fields.kind != PRESENCE_FAULT && peer->id != ROUTING_FEDERATION;
+    const bool is_tracked = fields.kind != PRESENCE_ERROR && peer->id != ROUTING_FEDERATION;
     const bool is_watched = hub_contact_is_watched(w, user, im_bare(fields.from));
     if ((is_tracked && !remote_peer_note(peer, u, &fields, is_watched)) || (!u && !is_watched))
         return;

@@ -43,7 +43,8 @@ struct packet *remote_presence_packet(const struct presence *p)
 
 void remote_presence_reject_probe(struct im_worker *w, struct span user, struct span from)
 {
-    const struct presence no = {.kind = PRESENCE_DENY, .from = user, .to = im_bare(from)};
+    const struct presence no = {
+        .kind = PRESENCE_UNSUBSCRIBED, .from = user, .to = im_bare(from)};
     struct actor_msg *n = actor_msg_new(ACTOR_MSG_PRESENCE);
     actor_msg_add_user(n, no.to);
     n->presence = presence_new(&no);
@@ -111,7 +112,7 @@ struct remote_presence_meeting {
 
 void remote_presence_ask_again(struct im_worker *w, struct span user, struct span contact)
 {
-    const struct presence fields = {.kind = PRESENCE_ASK, .from = user, .to = contact};
+    const struct presence fields = {.kind = PRESENCE_SUBSCRIBE, .from = user, .to = contact};
     struct actor_msg *n = actor_msg_new(ACTOR_MSG_PRESENCE);
     actor_msg_add_user(n, contact);
     n->presence = presence_new(&fields);

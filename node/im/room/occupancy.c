@@ -107,7 +107,7 @@ void occupancy_set_left(struct session *s, struct span room, bool has_left)
         (void)hashmap_remove(&s->rooms_left, room);
     if (!has_left || !s->knows_muc)
         return;
-    if (hashmap_count(&s->rooms_left) > s->worker->settings.rooms_entered_max) {
+    if (hashmap_count(&s->rooms_left) > s->worker->settings.rooms_per_user_max) {
         hashmap_done(&s->rooms_left);
         s->rooms_left = (struct hashmap){0};
     }
@@ -256,7 +256,7 @@ static struct packet *occupancy_packet(const struct im_worker *w, const Store__F
     struct packet *p =
         packet_new(&(struct packet){.kind = PACKET_ROOM,
                                     .is_archive_off = !w->settings.has_archive,
-                                    .class = PACKET_PASS,
+                                    .class = PACKET_TRANSIENT,
                                     .is_important = sight.is_own,
                                     .is_own = sight.is_own,
                                     .is_address_shown = sight.is_address_shown,

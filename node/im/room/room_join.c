@@ -94,7 +94,7 @@ static bool room_join_message(const struct read_archive_row *row, void *arg)
 static void room_join_history(const struct occupancy *at, const Store__RoomHistory *wanted,
                               const struct takeover_sent *sent)
 {
-    const uint32_t most = at->session->worker->settings.history_max;
+    const uint32_t most = at->session->worker->settings.rooms_history_max;
     struct room_join_history history = {.sent = sent, .size_max = ROOM_JOIN_HISTORY_SIZE_MAX};
     struct read_archive_query query = {
         .with = SPAN_NONE, .before = at->entered, .max = most, .is_backwards = true};

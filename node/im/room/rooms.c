@@ -63,7 +63,7 @@ void rooms_reach(struct session *s, struct span room, size_t times)
 void rooms_enter(struct session *s, uint64_t n, const struct rooms_entry *entry,
                  struct span ticket, session_done_fn done)
 {
-    const struct im_settings *settings = &s->worker->settings;
+    const struct cluster_settings *settings = &s->worker->settings;
     const struct occupancy *at = occupancy_find(s, entry->room);
     if (!entry->is_joining && hashmap_find(&s->rooms_left, entry->room)) {
         pending_op_finish(s, n);
@@ -84,12 +84,13 @@ void rooms_enter(struct session *s, uint64_t n, const struct rooms_entry *entry,
     enter->body = im_command_bytes(entry->body);
     enter->is_joining = entry->is_joining;
     enter->is_update = at && !entry->is_joining && s->knows_muc && s->worker->has_level_3;
-    enter->may_create = settings->may_create_rooms && !entry->is_existing;
+    enter->may_create =
+        settings->rooms_create == CLUSTER_SETTINGS_CREATE_ALL && !entry->is_existing;
     enter->secret = rooms_secret();
-    enter->rooms_max = settings->rooms_max;
-    enter->made_max = settings->rooms_made_max;
-    enter->occupants_max = settings->occupants_max;
-    enter->entered_max = settings->rooms_entered_max;
+    enter->rooms_max = settings->rooms_count_max;
+    enter->made_max = settings->rooms_created_per_user_max;
+    enter->occupants_max = settings->rooms_occupants_max;
+    enter->entered_max = settings->rooms_per_user_max;
     if (entry->history) {
         enter->history = mem_zeroed(1, sizeof(*enter->history));
         *enter->history = *entry->history; /* it has no pointers */

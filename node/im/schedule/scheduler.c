@@ -47,7 +47,7 @@ static bool scheduler_has_room(struct im_worker *w, enum scheduler_class class)
     if (class == SCHEDULER_OUTPUT ||
         (class <= SCHEDULER_ROOM && w->scheduler.queues[class].count < SCHEDULER_FEW_CHATS))
         return window->begun < window->size;
-    return work_window_is_open(window, class == SCHEDULER_FLOOD && !w->outage.is_on);
+    return work_window_is_open(window, class == SCHEDULER_FLOOD && !w->degraded.is_on);
 }
 
 /* The first task of the class that has had the smallest part of its share, or NULL. */

@@ -140,7 +140,7 @@ static void abandoned_propose(struct wheel_timer *t, void *arg)
     struct im_worker *w = a->user->worker;
     READ_OWNED Store__SessionRow *row = NULL;
     Store__SessionEnd end = STORE__SESSION_END__INIT;
-    if (w->outage.is_on && !w->is_closing) {
+    if (w->degraded.is_on && !w->is_closing) {
         loop_timer_after(w->loop, t, ABANDONED_RETRY_MS);
         return;
     }
@@ -194,7 +194,7 @@ static void abandoned_end_local(struct session *s, uint32_t client_h)
     if (!s->awaits_ack &&
         (is_provisional || (takeover_check_is_in_pair(s->worker) && !s->may_have_moved)))
         (void)session_acked(s, client_h);
-    if (s->worker->outage.is_on)
+    if (s->worker->degraded.is_on)
         room_status_set_absent(s->user, &s->live, true);
     availability_gone(s->user, &s->live);
     live_send_update(s, 0, NULL);
@@ -213,10 +213,10 @@ void abandoned_session_end(struct user *u, struct span id, uint32_t client_h)
         abandoned_add(u, id, client_h);
     if (s)
         abandoned_end_local(s, client_h);
-    const struct live_session *mirror = hashmap_find(&w->copies, id);
+    const struct live_session *mirror = hashmap_find(&w->mirrors, id);
     if (!mirror || !span_equal(mirror->bare, user_name(u)))
         return;
-    if (w->outage.is_on && !mirror->is_suspended)
+    if (w->degraded.is_on && !mirror->is_suspended)
         room_status_set_absent(u, mirror, true);
 
     session_mirror_over(w, id, false);

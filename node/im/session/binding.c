@@ -200,7 +200,7 @@ static void binding_timed_out(struct wheel_timer *t, void *arg)
 {
     struct session_request *r = arg;
     struct im_worker *w = r->worker;
-    if (!w->outage.is_on || w->is_closing || r->is_cancelled) {
+    if (!w->degraded.is_on || w->is_closing || r->is_cancelled) {
         loop_timer_after(w->loop, t, DEGRADED_MODE_LOOK_MS);
         return;
     }
@@ -264,7 +264,7 @@ void binding_bind(struct im_worker *w, const struct session_options *options,
     r->seen_index = w->feed.position;
     r->claimed = binding_bound;
     r->leader_wait = (struct wheel_timer){.expired = binding_timed_out, .arg = r};
-    loop_timer_after(w->loop, &r->leader_wait, w->outage.is_on ? 0 : DEGRADED_MODE_LOOK_MS);
+    loop_timer_after(w->loop, &r->leader_wait, w->degraded.is_on ? 0 : DEGRADED_MODE_LOOK_MS);
     claim_send(r);
 }
 

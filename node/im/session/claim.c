@@ -80,7 +80,7 @@ void claim_answer_resume(struct session_request *r, enum session_resumed outcome
     const session_resumed_fn resumed = r->resumed;
     if (outcome == SESSION_RESUME_BUSY || outcome == SESSION_RESUME_OVERTAKEN)
         log_info("im: resumption refused, its claim was not committed",
-                 LOG_STR("user", r->user_name), LOG_U64("degraded", r->worker->outage.is_on));
+                 LOG_STR("user", r->user_name), LOG_U64("degraded", r->worker->degraded.is_on));
     void *arg = r->arg;
     const bool is_cancelled = r->is_cancelled;
     claim_free(r);
@@ -146,13 +146,13 @@ static void claim_answered(struct proposal *p, void *owner)
     struct session_request *r = CONTAINER_OF(p, struct session_request, proposal);
     struct im_worker *w = r->worker;
     /* A resume in degraded mode fails fast, so that the client can log in again. */
-    const bool is_urgent = r->resumed && w->outage.is_on;
+    const bool is_urgent = r->resumed && w->degraded.is_on;
     /* The inbox rows that a client has confirmed can be deleted only under a claim. */
     const bool is_provisional =
         r->bound && r->session && (claim_is_wanted(r) || r->session->confirmed_count > 0);
     const bool may_wait = is_provisional || (!r->is_cancelled && r->tries < CLAIM_TRIES_MAX);
     if (claim_may_go_again(p) && r->is_claim && may_wait && !is_urgent && !w->is_closing) {
-        const bool is_slow = is_provisional && w->outage.is_on;
+        const bool is_slow = is_provisional && w->degraded.is_on;
         r->tries = is_slow ? 1 : r->tries + 1;
         r->retry.expired = claim_retry;
         r->retry.arg = r;
@@ -233,7 +233,7 @@ void claim_send(struct session_request *r)
     claim.client_h = r->h;
     claim.safe = r->safe;
     claim.is_resumable = r->epoch != 0 || r->is_resumable;
-    claim.sessions_max = w->settings.sessions_max;
+    claim.sessions_max = w->settings.resources_max;
     claim.seen_index = r->epoch ? 0 : r->seen_index;
     claim.detached = detached;
     claim.n_detached = r->epoch ? 0 : claim_detached(r, detached, CLAIM_DETACHED_MAX);

@@ -223,7 +223,7 @@ static void resumption_taken_over(struct session_request *r)
     if (row->claim_index > w->feed.position)
         feed_follow(w, row->claim_index);
     live_receive_flush_session(&w->live_receive, id);
-    const struct live_session *mirror = hashmap_find(&w->copies, id);
+    const struct live_session *mirror = hashmap_find(&w->mirrors, id);
     if (mirror && (takeover_check_lacks_presence(row, mirror) ||
                    takeover_lacks_changes(r->user, row, mirror))) {
         resumption_end_row(r, row);
@@ -277,7 +277,7 @@ static void resumption_take_over(struct session_request *r, const Store__Session
     r->resource = mem_text(row->resource, strlen(row->resource));
     r->claimed = resumption_taken_over;
     const struct live_session *copy =
-        hashmap_find(&r->worker->copies, span_of(r->id, SESSION_ID_SIZE));
+        hashmap_find(&r->worker->mirrors, span_of(r->id, SESSION_ID_SIZE));
     r->safe = copy->epoch >= row->epoch && copy->safe > row->safe ? copy->safe : 0;
     resumption_ask_peers(r);
     claim_send(r);
@@ -387,7 +387,7 @@ static void resumption_elsewhere(struct session_request *r)
 {
     struct im_worker *w = r->worker;
     const struct span id = span_of(r->id, SESSION_ID_SIZE);
-    const struct live_session *copy = hashmap_find(&w->copies, id);
+    const struct live_session *copy = hashmap_find(&w->mirrors, id);
     READ_OWNED Store__SessionRow *row = NULL;
     const int rc = read_session(im_view(w->im), id, &row);
     const bool is_mine = rc == 1 && strcmp(row->user, r->user_name) == 0;
@@ -529,7 +529,7 @@ static void resumption_inform(struct session_request *r)
     int rc = 0;
     if (r->worker->is_alone)
         resumption_look(r);
-    else if (r->worker->outage.is_on)
+    else if (r->worker->degraded.is_on)
         claim_answer_later(r);
     else
         rc = replica_read(im_replica(r->worker->im), &r->barrier);
@@ -544,7 +544,7 @@ static void resumption_timed_out(struct wheel_timer *t, void *arg)
     struct session_request *r = arg;
     if (r->is_cancelled)
         return;
-    if (!r->worker->outage.is_on) {
+    if (!r->worker->degraded.is_on) {
         loop_timer_after(r->worker->loop, t, DEGRADED_MODE_LOOK_MS);
         return;
     }
@@ -554,7 +554,7 @@ static void resumption_timed_out(struct wheel_timer *t, void *arg)
 
 static uint64_t resumption_known_epoch(const struct im_worker *w, struct span id)
 {
-    const struct live_session *copy = hashmap_find(&w->copies, id);
+    const struct live_session *copy = hashmap_find(&w->mirrors, id);
     READ_OWNED Store__SessionRow *row = NULL;
     const uint64_t stored = read_session(im_view(w->im), id, &row) == 1 ? row->epoch : 0;
     return MAX(stored, copy ? copy->epoch : 0);

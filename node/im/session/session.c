@@ -213,7 +213,7 @@ void session_block(struct session *s, uint64_t n, const struct session_block_cha
     set->remove = session_texts(change->remove, change->remove_count);
     set->n_remove = change->remove_count;
     set->remove_all = change->remove_all;
-    set->items_max = s->worker->settings.blocked_max;
+    set->items_max = s->worker->settings.block_max;
     if (change->privacy) {
         uint8_t *packed =
             mem_zeroed(store__privacy_change__get_packed_size(change->privacy) + 1, 1);
@@ -268,14 +268,14 @@ void session_grant_upload(struct session *s, uint64_t n, const struct session_up
 /* The nodes of the conversation list have limits of their own. */
 static void session_limit_items(const struct session *s, Store__ItemsChange *change)
 {
-    const struct im_settings *settings = &s->worker->settings;
+    const struct cluster_settings *settings = &s->worker->settings;
     const char *node = change->n_steps && !change->pubsub ? change->steps[0]->node : "";
     const bool is_of_list = strcmp(node, READ_CONVERSATION_POSITIONS) == 0 ||
                             strcmp(node, READ_CONVERSATION_OPTIONS) == 0;
 
-    change->items_max = is_of_list ? READ_CONVERSATION_ITEMS_MAX : settings->items_max;
+    change->items_max = is_of_list ? READ_CONVERSATION_ITEMS_MAX : settings->pep_items_max;
     change->size_max =
-        settings->items_size_max +
+        settings->pep_size_max +
         (is_of_list ? READ_CONVERSATION_SIZE_MAX
                     : read_conversation_size(im_view(s->worker->im), s->live.bare));
 }
@@ -283,7 +283,7 @@ static void session_limit_items(const struct session *s, Store__ItemsChange *cha
 void session_change_items(struct session *s, uint64_t n, const Store__ItemsChange *change,
                           struct span ticket, session_done_fn done)
 {
-    const struct im_settings *settings = &s->worker->settings;
+    const struct cluster_settings *settings = &s->worker->settings;
     const size_t size = store__items_change__get_packed_size(change);
     uint8_t *packed = mem_zeroed(size + 1, 1);
     store__items_change__pack(change, packed);
@@ -292,7 +292,7 @@ void session_change_items(struct session *s, uint64_t n, const Store__ItemsChang
     if (copy->user != protobuf_c_empty_string)
         free(copy->user);
     copy->user = im_command_text(s->live.bare);
-    copy->nodes_max = settings->item_nodes_max;
+    copy->nodes_max = settings->pep_nodes_max;
     session_limit_items(s, copy);
     Store__Command *command = session_command(STORE__COMMAND__BODY_ITEMS_CHANGE);
     command->items_change = copy;
@@ -345,7 +345,7 @@ void session_enable_acks(struct session *s, bool is_resumable)
     inbound_seq_enable(&s->inbound);
     outbound_queue_enable(&s->outbound, is_resumable);
     s->is_resumable = s->live.has_marks = is_resumable;
-    s->window_reported_ms = s->worker->settings.resume_window_ms;
+    s->window_reported_ms = (uint32_t)s->worker->settings.resume_window_ms;
     s->safe_reported = 0;
     /* Store the resumable flag before the first message that is queued for resending. */
     progress_flush_session(s);

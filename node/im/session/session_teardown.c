@@ -248,7 +248,7 @@ void session_teardown_end(struct session *s, enum session_end why)
 
 void session_teardown_give_up(struct im_worker *w)
 {
-    for (struct session *s = LIST_FIRST(&w->leaving); s && w->outage.is_on;
+    for (struct session *s = LIST_FIRST(&w->leaving); s && w->degraded.is_on;
          s = LIST_NEXT(s, leaving)) {
         degraded_send_divert(s);
         session_input_drop(s); /* unacknowledged, so the client resends it */

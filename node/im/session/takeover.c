@@ -71,7 +71,7 @@ uint64_t takeover_since(const struct user *u, const struct live_session *copy)
         ms = im_worker_now_ms(w);
     if (!copy->has_client && copy->lost_ms && copy->lost_ms < ms)
         ms = copy->lost_ms;
-    const uint64_t silence_ms = (uint64_t)w->settings.answer_ms + TAKEOVER_GRACE_MS;
+    const uint64_t silence_ms = (uint64_t)w->settings.answer_within_ms + TAKEOVER_GRACE_MS;
     return ms > silence_ms ? ms - silence_ms : 0;
 }
 

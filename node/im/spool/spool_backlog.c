@@ -158,7 +158,7 @@ void spool_backlog_post(struct packet *p, void *arg)
     struct im *im = arg;
 
     /* The sender's worker delivers a transient message, and only once. */
-    if (!im_is_local(im, p->to) || p->class == PACKET_PASS) {
+    if (!im_is_local(im, p->to) || p->class == PACKET_TRANSIENT) {
         packet_unref(p);
         return;
     }

@@ -26,7 +26,7 @@ struct spool_send {
 
 bool spool_send_is_required(const struct im_worker *w)
 {
-    return w->has_spool && (w->outage.is_on || spool_is_catching_up(w->im->config.spool));
+    return w->has_spool && (w->degraded.is_on || spool_is_catching_up(w->im->config.spool));
 }
 
 const char *spool_send_refusal(const struct im_worker *w, const struct packet *p)

@@ -16,9 +16,10 @@ static void fanout_limit_over(struct wheel_timer *timer, void *arg)
 void fanout_limit_add(struct session *s, size_t count)
 {
     struct im_worker *w = s->worker;
-    struct fanout_limit *r = &s->reach;
+    struct fanout_limit *r = &s->fanout;
     const uint64_t now_ms = im_worker_now_ms(w);
-    const uint32_t rate = w->settings.reach, burst = FANOUT_LIMIT_BURST_S * rate;
+    const uint32_t rate = w->settings.recipients_per_second,
+                   burst = FANOUT_LIMIT_BURST_S * rate;
 
     scheduler_charge(w, count * SCHEDULER_COST_RECIPIENT);
     if (r->bucket.at_ms == 0)
@@ -33,10 +34,10 @@ void fanout_limit_add(struct session *s, size_t count)
 
 bool fanout_limit_is_ahead(const struct session *s)
 {
-    return wheel_is_set(&s->reach.timer);
+    return wheel_is_set(&s->fanout.timer);
 }
 
 void fanout_limit_done(struct session *s)
 {
-    wheel_cancel(loop_wheel(s->worker->loop), &s->reach.timer);
+    wheel_cancel(loop_wheel(s->worker->loop), &s->fanout.timer);
 }

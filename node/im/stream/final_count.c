@@ -104,7 +104,7 @@ uint64_t final_count_of(const struct final_count *f, const Store__SessionRow *ro
 {
     const struct span id = span_of(row->session_id.data, row->session_id.len);
     const struct final_count_entry *e = hashmap_find(&f->counts, id);
-    const struct live_session *mirror = hashmap_find(&f->worker->copies, id);
+    const struct live_session *mirror = hashmap_find(&f->worker->mirrors, id);
     uint64_t safe = MAX(row->safe, row->durable_n);
     if (e && e->safe > safe)
         safe = e->safe;

@@ -177,7 +177,7 @@ static bool hold_queue_should_reserve(const struct pending_op *op, bool is_far)
     const struct im_worker *w = s->worker;
     return w->has_level_2 &&
            (is_far ? w->uncommitted_count <= HOLD_QUEUE_FAR_MAX : w->uncommitted_count == 1) &&
-           !w->outage.is_on && s->live.epoch && s->inbound.flight_count == 0 &&
+           !w->degraded.is_on && s->live.epoch && s->inbound.flight_count == 0 &&
            s->spool_sequence == 0 && !pending_op_is_transient(op) &&
            span_is_none(op->packet->room) && !span_equal(op->target, s->live.bare) &&
            im_is_local(w->im, op->target) &&
@@ -240,7 +240,7 @@ void hold_queue_reserved(struct im_worker *w, struct span session_id, uint64_t n
         hold_queue_release_late(w, by);
         return;
     }
-    pending_op_add_taker(op, by);
+    pending_op_add_mark(op, by);
     if (++op->reserve_answers < count)
         return;
     wheel_cancel(loop_wheel(w->loop), &op->reserving);
@@ -249,9 +249,9 @@ void hold_queue_reserved(struct im_worker *w, struct span session_id, uint64_t n
 
 void hold_queue_unreserve(const struct pending_op *op)
 {
-    for (size_t i = 0; i < op->taker_count; i++)
-        if (op->takers[i].is_reserved)
-            hold_queue_send_release(op->worker, op->target, &op->takers[i]);
+    for (size_t i = 0; i < op->mark_count; i++)
+        if (op->marks[i].is_reserved)
+            hold_queue_send_release(op->worker, op->target, &op->marks[i]);
 }
 
 bool hold_queue_holds(struct pending_op *op)

@@ -169,7 +169,7 @@ static bool outbound_queue_is_addressed(const struct outbound_queue_item *item)
 {
     const struct packet *p = item->packet;
     return span_is_none(p->room) && !item->bounce &&
-           (p->kind == PACKET_GROUPCHAT || p->kind == PACKET_FAULT || packet_is_presence(p));
+           (p->kind == PACKET_GROUPCHAT || p->kind == PACKET_ERROR || packet_is_presence(p));
 }
 
 static void outbound_queue_count_groupchat(struct outbound_queue *o,

@@ -54,17 +54,17 @@ void pending_op_free_answered(struct pending_op *op)
     free(op);
 }
 
-void pending_op_add_taker(struct pending_op *op, const struct send_marks_mark *by)
+void pending_op_add_mark(struct pending_op *op, const struct send_marks_mark *by)
 {
     size_t i = 0;
-    while (i < op->taker_count &&
-           !(op->takers[i].is_reserved &&
-             memcmp(op->takers[i].session_id, by->session_id, SESSION_ID_SIZE) == 0))
+    while (i < op->mark_count &&
+           !(op->marks[i].is_reserved &&
+             memcmp(op->marks[i].session_id, by->session_id, SESSION_ID_SIZE) == 0))
         i++;
-    if (by->seq == 0 || i == PENDING_OP_TAKERS_MAX)
+    if (by->seq == 0 || i == PENDING_OP_MARKS_MAX)
         return;
-    op->takers[i] = *by;
-    op->taker_count += i == op->taker_count;
+    op->marks[i] = *by;
+    op->mark_count += i == op->mark_count;
 }
 
 bool pending_op_exists(const struct session *s, uint64_t n)
@@ -115,7 +115,7 @@ void pending_op_finish(struct session *s, uint64_t n)
 void pending_op_will_refuse(const struct pending_op *op)
 {
     struct session *s = op->session;
-    if (op->packet && op->packet->kind != PACKET_FAULT && s->is_resumable &&
+    if (op->packet && op->packet->kind != PACKET_ERROR && s->is_resumable &&
         s->outbound.has_acks && !s->worker->is_alone && !s->is_orderly)
         inbound_seq_need_confirmation(&s->inbound, op->n);
 }

@@ -29,7 +29,7 @@ struct actor_msg;
 struct im_worker;
 struct presence;
 
-enum { PENDING_OP_TAKERS_MAX = 4 }; /* further recipient sessions may see a message twice */
+enum { PENDING_OP_MARKS_MAX = 4 }; /* further recipient sessions may see a message twice */
 
 struct pending_op {
     struct proposal proposal;
@@ -58,8 +58,8 @@ struct pending_op {
     bool is_recorded;  /* a transient message that may be delivered now */
     uint64_t early_ms; /* when the next early copy is due */
     /* Sessions that were sent the early copy, or have reserved a number. */
-    struct send_marks_mark takers[PENDING_OP_TAKERS_MAX];
-    size_t taker_count;
+    struct send_marks_mark marks[PENDING_OP_MARKS_MAX];
+    size_t mark_count;
     struct wheel_timer reserving; /* set while it waits for reservations */
     size_t reserve_answers;
     bool is_reserve_decided; /* they were requested, or will not be */
@@ -77,11 +77,11 @@ void pending_op_free_answered(struct pending_op *op);
 
 static inline bool pending_op_is_transient(const struct pending_op *op)
 {
-    return op->packet && op->packet->class == PACKET_PASS;
+    return op->packet && op->packet->class == PACKET_TRANSIENT;
 }
 
 /* Adds a mark for its MessagePut. It replaces a reservation of the same session. */
-void pending_op_add_taker(struct pending_op *op, const struct send_marks_mark *by);
+void pending_op_add_mark(struct pending_op *op, const struct send_marks_mark *by);
 
 bool pending_op_exists(const struct session *s, uint64_t n);
 /* The room that it joins, leaves or sends presence to; "" if it leaves all rooms; else NULL. */

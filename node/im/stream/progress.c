@@ -152,7 +152,7 @@ static bool progress_can_send_safe(const struct session *s)
 {
     const struct im_worker *w = s->worker;
     return !s->is_safe_sent && !s->is_ending && !s->is_resuming && !w->is_alone &&
-           w->peer_count == w->other_node_count && !w->outage.is_on && progress_may_mirror(s);
+           w->peer_count == w->other_node_count && !w->degraded.is_on && progress_may_mirror(s);
 }
 
 void progress_safe_moved(struct session *s)
@@ -199,7 +199,7 @@ static bool progress_take(struct session *s, struct progress_part *part)
     const bool needs_safe =
         has_safe && (progress_needs_safe(s) || (s->is_safe_due && s->outbound.has_acks));
     if (is_safe_held)
-        degraded_mode_stalled(&s->worker->outage);
+        degraded_mode_stalled(&s->worker->degraded);
     const bool has_more = needs_client_h || is_resumable || s->confirmed_count > held_count;
     if (!has_more && !needs_safe)
         return false;
@@ -457,7 +457,7 @@ static void progress_due(struct wheel_timer *t, void *arg)
 {
     (void)t;
     struct progress *p = arg;
-    if (!p->worker->outage.is_on || p->worker->is_closing) /* or refused batches pile up */
+    if (!p->worker->degraded.is_on || p->worker->is_closing) /* or refused batches pile up */
         progress_flush_all(p, false);
     if ((p->first || p->refused) && !wheel_is_set(&p->timer))
         loop_timer_after(p->worker->loop, &p->timer, PROGRESS_DELAY_MS);
@@ -473,7 +473,7 @@ static void progress_turn(struct message *message, void *owner)
     (void)owner;
     struct progress *p = progress_of_turn(message);
     p->is_turn_asked = false;
-    if (!p->worker->outage.is_on)
+    if (!p->worker->degraded.is_on)
         progress_flush(p);
 }
 

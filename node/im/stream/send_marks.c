@@ -262,7 +262,7 @@ static bool send_marks_may_mirror(const struct session *s,
     const struct live_session *l = &s->live;
     const struct packet *p = item->packet;
     return p && p->room.size && p->kind == PACKET_GROUPCHAT && !item->bounce &&
-           span_equal(p->to, p->room) && w->has_level_3 && l->epoch && !w->outage.is_on &&
+           span_equal(p->to, p->room) && w->has_level_3 && l->epoch && !w->degraded.is_on &&
            w->peer_count == w->other_node_count && !w->marks.is_slow &&
            (l->mark_count == 0 || l->mark_seqs[l->mark_count - 1] < item->seq);
 }
@@ -366,7 +366,7 @@ struct send_marks_mark send_marks_reserve(struct session *s, struct packet *p)
     memcpy(mark.session_id, s->live.id, SESSION_ID_SIZE);
     if (s->batch.list) /* only an empty queue can reserve */
         session_output_pump(s);
-    if (s->live.epoch && !s->is_fenced && !r->was_degraded && !s->worker->outage.is_on &&
+    if (s->live.epoch && !s->is_fenced && !r->was_degraded && !s->worker->degraded.is_on &&
         hashmap_count(&s->early.copies) == 0)
         mark.seq = outbound_queue_reserve(&s->outbound);
     if (mark.seq)
@@ -427,7 +427,7 @@ void send_marks_release(struct im_worker *w, const struct send_marks_mark *mark)
 {
     const struct span id = span_of(mark->session_id, SESSION_ID_SIZE);
     struct session *s = hashmap_find(&w->sessions, id);
-    const struct live_session *l = s ? NULL : hashmap_find(&w->copies, id);
+    const struct live_session *l = s ? NULL : hashmap_find(&w->mirrors, id);
     if (l && l->epoch == mark->epoch)
         live_send_released(w, l, *mark);
     if (!s || !s->reservation.packet || s->live.epoch != mark->epoch ||

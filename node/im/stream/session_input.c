@@ -36,8 +36,8 @@ static const char *session_input_refusal(const struct session *s, struct packet 
     const bool is_away = realm == ROUTING_COMPONENT && packet_is_message(p) &&
                          !im_worker_reaches(s->worker, p->to);
     /* Messages to a component are archived only if it is reachable. */
-    if (realm == ROUTING_COMPONENT && (p->class != PACKET_KEEP || is_away))
-        p->class = PACKET_PASS;
+    if (realm == ROUTING_COMPONENT && (p->class != PACKET_ARCHIVED || is_away))
+        p->class = PACKET_TRANSIENT;
     if (realm != ROUTING_OURS && !is_away && p->kind == PACKET_GROUPCHAT &&
         remote_presence_queues_rooms(s->worker->im, p->to))
         p->class = PACKET_QUEUE;
@@ -61,10 +61,10 @@ static void session_input_trace(const struct session *s, const struct packet *p,
 {
     if (packet_is_message(p))
         trace_add(s->worker,
-                  is_refused                ? TRACE_REFUSED
-                  : p->class == PACKET_KEEP ? TRACE_KEPT
-                  : p->class == PACKET_PASS ? TRACE_PASSED
-                                            : TRACE_QUEUED,
+                  is_refused                     ? TRACE_REFUSED
+                  : p->class == PACKET_ARCHIVED  ? TRACE_KEPT
+                  : p->class == PACKET_TRANSIENT ? TRACE_PASSED
+                                                 : TRACE_QUEUED,
                   p, s->live.resource);
 }
 
@@ -89,21 +89,21 @@ void session_input_packet(struct session *s, uint64_t n, struct packet *p)
 {
     const bool is_off = packet_is_message(p) && !s->worker->settings.has_messages;
     const bool is_answerable =
-        p->kind != PACKET_FAULT && p->kind != PACKET_REPLY && p->kind != PACKET_REPLY_FAULT;
+        p->kind != PACKET_ERROR && p->kind != PACKET_IQ_RESULT && p->kind != PACKET_IQ_ERROR;
     const char *refusal = session_input_refusal(s, p);
     session_input_trace(s, p, refusal != NULL);
-    if (is_off && p->class != PACKET_PASS && is_answerable) {
+    if (is_off && p->class != PACKET_TRANSIENT && is_answerable) {
         session_input_refuse_unlogged(s, n, p, refusal);
         return;
     }
-    if (refusal && (p->class == PACKET_PASS || !is_answerable)) {
+    if (refusal && (p->class == PACKET_TRANSIENT || !is_answerable)) {
         if (is_answerable)
             session_output_bounce(s, p, refusal, 0);
         pending_op_finish(s, n);
         session_input_moved(s);
         return;
     }
-    if (p->class == PACKET_PASS && !packet_needs_record(p, im_view(s->worker->im)) &&
+    if (p->class == PACKET_TRANSIENT && !packet_needs_record(p, im_view(s->worker->im)) &&
         !degraded_send_spools_transient(s->worker, p)) {
         hold_queue_put(s, n, actor_msg_of_packet(p));
         pending_op_finish(s, n);
@@ -114,7 +114,7 @@ void session_input_packet(struct session *s, uint64_t n, struct packet *p)
         session_input_moved(s);
         return;
     }
-    if (p->class != PACKET_PASS) { /* with an identity it would be an early copy */
+    if (p->class != PACKET_TRANSIENT) { /* with an identity it would be an early copy */
         memcpy(p->sender_id, s->live.id, PACKET_SENDER_SIZE);
         p->n = n;
     }
@@ -134,7 +134,7 @@ static void session_input_notify_window(struct session *s);
 
 static void session_input_bounce(struct session *s, struct packet *p, const char *reason)
 {
-    if (p->kind != PACKET_FAULT) /* never reply to an error */
+    if (p->kind != PACKET_ERROR) /* never reply to an error */
         session_output_bounce(s, p, reason, 0);
 }
 
@@ -143,10 +143,10 @@ void session_input_refuse(struct pending_op *op, int rc)
     struct session *s = op->session;
     if (op->packet) {
         hold_queue_unreserve(op);
-        if (op->packet->kind != PACKET_FAULT)
+        if (op->packet->kind != PACKET_ERROR)
             session_output_refusal(s, op->packet, "resource-constraint", op->n);
     } else if (op->presence) {
-        const struct presence fault = {.kind = PRESENCE_FAULT,
+        const struct presence fault = {.kind = PRESENCE_ERROR,
                                        .from = op->presence->to,
                                        .to = session_info_address(s),
                                        .id = op->presence->id,
@@ -221,7 +221,7 @@ static void session_input_applied(struct pending_op *op, const Store__Result *re
             session_input_bounce(s, op->packet, packet_refusal(result->reason));
     } else if (op->presence && result->outcome == STORE__RESULT__OUTCOME__REFUSED) {
         const bool is_blocked = refusal_of(result) == REFUSAL_BLOCKED_BY_SENDER;
-        const struct presence fault = {.kind = PRESENCE_FAULT,
+        const struct presence fault = {.kind = PRESENCE_ERROR,
                                        .from = op->presence->to,
                                        .to = session_info_address(s),
                                        .id = op->presence->id,
@@ -266,10 +266,10 @@ static bool session_input_is_shut_out(const struct pending_op *op)
 static void session_input_forget_reserved(struct pending_op *op)
 {
     size_t kept = 0;
-    for (size_t i = 0; i < op->taker_count; i++)
-        if (!op->takers[i].is_reserved)
-            op->takers[kept++] = op->takers[i];
-    op->taker_count = kept;
+    for (size_t i = 0; i < op->mark_count; i++)
+        if (!op->marks[i].is_reserved)
+            op->marks[kept++] = op->marks[i];
+    op->mark_count = kept;
 }
 
 static void session_input_answered(struct proposal *p, void *owner)
@@ -304,16 +304,16 @@ static void session_input_answered(struct proposal *p, void *owner)
         break;
     case INBOUND_SEQ_LATER:
         if (p->rc == ERR_NOT_LEADER)
-            degraded_mode_begin(&w->outage);
+            degraded_mode_begin(&w->degraded);
         else
-            degraded_mode_stalled(&w->outage);
+            degraded_mode_stalled(&w->degraded);
         if (s->is_dropped || (s->is_ending && w->is_closing))
             session_input_drop(s); /* unacknowledged, so the client resends it */
         break;
     case INBOUND_SEQ_AGAIN:
         if (session_input_is_shut_out(op))
             session_teardown_fence(s); /* may free the operation */
-        else if (s->is_dropped || (s->is_ending && w->is_closing && w->outage.is_on))
+        else if (s->is_dropped || (s->is_ending && w->is_closing && w->degraded.is_on))
             session_input_drop(s); /* its outcome will never be known */
         break;
     }
@@ -344,21 +344,21 @@ static void session_input_fill_message(struct pending_op *op, Store__Origin *ori
     put.from = s->live.address;
     if (span_is_none(p->origin_id))
         put.origin_id = put.id;
-    Store__SendMark early[PENDING_OP_TAKERS_MAX], *list[PENDING_OP_TAKERS_MAX];
-    for (size_t i = 0; i < op->taker_count; i++) {
+    Store__SendMark early[PENDING_OP_MARKS_MAX], *list[PENDING_OP_MARKS_MAX];
+    for (size_t i = 0; i < op->mark_count; i++) {
         store__send_mark__init(&early[i]);
         early[i].session_id =
-            (ProtobufCBinaryData){SESSION_ID_SIZE, (uint8_t *)op->takers[i].session_id};
-        early[i].epoch = op->takers[i].epoch;
-        early[i].seq = op->takers[i].seq;
-        early[i].is_reserved = op->takers[i].is_reserved;
+            (ProtobufCBinaryData){SESSION_ID_SIZE, (uint8_t *)op->marks[i].session_id};
+        early[i].epoch = op->marks[i].epoch;
+        early[i].seq = op->marks[i].seq;
+        early[i].is_reserved = op->marks[i].is_reserved;
         list[i] = &early[i];
     }
     put.room = packet_borrowed(p->room);
     put.is_subject = p->is_subject;
     put.only_role = (Store__RoomRole)p->only_role;
     put.early = list;
-    put.n_early = op->taker_count;
+    put.n_early = op->mark_count;
     proposal_fill(&op->proposal, STORE_COMMAND(MESSAGE_PUT, message_put, &put));
 }
 
@@ -413,7 +413,7 @@ static bool session_input_waits(struct pending_op *op, const struct inbound_seq_
                                 bool is_excess)
 {
     const struct session *s = op->session;
-    if ((!is_excess && hold_queue_holds(op)) || s->worker->outage.is_on)
+    if ((!is_excess && hold_queue_holds(op)) || s->worker->degraded.is_on)
         return true;
     if (origin->must_wait && !is_excess) {
         hold_queue_await_earlier(op);
@@ -421,7 +421,7 @@ static bool session_input_waits(struct pending_op *op, const struct inbound_seq_
     }
     if (!degraded_send_holds(op))
         return false;
-    degraded_mode_stalled(&s->worker->outage);
+    degraded_mode_stalled(&s->worker->degraded);
     return true;
 }
 
@@ -453,7 +453,7 @@ void session_input_pump(struct session *s)
             return;
         }
         if (rc == ERR_FULL && pending_op_waits(op)) {
-            degraded_mode_stalled(&s->worker->outage);
+            degraded_mode_stalled(&s->worker->degraded);
             return;
         }
         if (rc < 0) {
@@ -475,7 +475,7 @@ void session_input_continue(struct session *s)
 {
     const struct im_worker *w = s->worker;
     degraded_send_divert(s);
-    if (s->is_ending && w->is_closing && w->outage.is_on)
+    if (s->is_ending && w->is_closing && w->degraded.is_on)
         session_input_drop(s); /* no leader will accept it before shutdown */
     session_input_pump(s);
     session_input_moved(s);
@@ -497,7 +497,7 @@ void session_input_command(struct session *s, uint64_t n, Store__Command *comman
 void session_input_subscription(struct session *s, uint64_t n, struct presence *p)
 {
     if (im_realm(s->worker->im, p->to) == ROUTING_ELSEWHERE) {
-        const struct presence fault = {.kind = PRESENCE_FAULT,
+        const struct presence fault = {.kind = PRESENCE_ERROR,
                                        .from = p->to,
                                        .to = session_info_address(s),
                                        .id = p->id,

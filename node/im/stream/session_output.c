@@ -31,7 +31,7 @@ static void session_output_add(struct session *s, struct outbound_queue_item *it
     outbound_queue_add(&s->outbound, item);
     if (s->reservation.packet)
         send_marks_queued(s, item);
-    const struct im_settings *settings = &s->worker->settings;
+    const struct cluster_settings *settings = &s->worker->settings;
     const struct outbound_queue_limits limits = {settings->unread_stanzas,
                                                  settings->unread_max};
     if (outbound_queue_is_over(&s->outbound, &limits))
@@ -62,7 +62,7 @@ void session_output_packet(struct session *s, struct packet *p, enum packet_wrap
         p->stamp_us && (is_delayed || p->is_late || s->outbound.is_frozen || item->early);
     item->message = is_row ? p->index : 0;
     item->stored = item->message;
-    item->can_wait = !p->is_important && p->kind != PACKET_FAULT &&
+    item->can_wait = !p->is_important && p->kind != PACKET_ERROR &&
                      (packet_is_message(p) || packet_is_presence(p) || p->kind == PACKET_ROOM);
     session_output_add(s, item);
 }
@@ -128,7 +128,7 @@ bool session_output_pending_request(struct span contact, const Store__RosterRow 
     if (row->is_pending_in &&
         !user_session_blocks(s->user, &s->live, READ_PRIVACY_OTHER, contact)) {
         const struct presence fields = {
-            .kind = PRESENCE_ASK,
+            .kind = PRESENCE_SUBSCRIBE,
             .from = contact,
             .to = s->live.bare,
             .body = span_of(row->pending_body.data ? (const char *)row->pending_body.data : "",

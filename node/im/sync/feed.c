@@ -56,15 +56,16 @@ static struct session *feed_session(const struct im_worker *w, const Store__Feed
 void feed_load_settings(struct im_worker *w)
 {
     const struct im_config *config = &w->im->config;
-    const struct im_settings former = w->settings;
-    im_settings_init(&w->settings);
+    const struct cluster_settings former = w->settings;
     if (config->load_settings)
         config->load_settings(&w->settings, config->arg);
+    else
+        cluster_settings_reset(&w->settings);
     if (w->settings.shows_offline_phone != former.shows_offline_phone ||
-        w->settings.has_blf_pickup != former.has_blf_pickup ||
-        w->settings.blf_watchers != former.blf_watchers ||
-        w->settings.has_temporary != former.has_temporary ||
-        w->settings.has_auto_accept != former.has_auto_accept)
+        w->settings.sip_has_blf_pickup != former.sip_has_blf_pickup ||
+        w->settings.sip_blf_watchers != former.sip_blf_watchers ||
+        w->settings.has_temporary_presence != former.has_temporary_presence ||
+        w->settings.roster_auto_accept != former.roster_auto_accept)
         presentity_all_changed(w);
 }
 

@@ -539,7 +539,7 @@ void live_send_all_sessions(struct im_worker *w, uint64_t to, uint64_t orphans_s
         live_session_pack(&s->live, NULL, live_send_after(s), &note);
         (void)live_send_add(w, to, false, &note);
     }
-    for (size_t position = 0; hashmap_next(&w->copies, &position, NULL, &value);) {
+    for (size_t position = 0; hashmap_next(&w->mirrors, &position, NULL, &value);) {
         const struct live_session *l = value;
         if (im_worker_has_peer(w, l->node_id, l->node_epoch))
             continue;

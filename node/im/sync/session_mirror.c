@@ -60,13 +60,13 @@ static void session_mirror_add(struct im_worker *w, struct user *u, struct live_
 {
     l->changed_ms = im_worker_now_ms(w);
     user_add_live(u, l);
-    hashmap_set(&w->copies, session_mirror_id(l), l);
+    hashmap_set(&w->mirrors, session_mirror_id(l), l);
 }
 
 static struct user *session_mirror_remove(struct im_worker *w, struct live_session *l)
 {
     struct user *u = user_find(w, l->bare);
-    hashmap_remove(&w->copies, session_mirror_id(l));
+    hashmap_remove(&w->mirrors, session_mirror_id(l));
     user_remove_live(u, l);
     return u;
 }
@@ -82,7 +82,7 @@ void session_mirror_drop(struct im_worker *w, struct live_session *l)
 
 struct live_session *session_mirror_take(struct im_worker *w, struct span session_id)
 {
-    struct live_session *l = hashmap_find(&w->copies, session_id);
+    struct live_session *l = hashmap_find(&w->mirrors, session_id);
     if (l)
         session_mirror_remove(w, l);
     return l;
@@ -113,7 +113,7 @@ static bool session_mirror_has_successor(struct im_worker *w, const struct live_
 
 void session_mirror_over(struct im_worker *w, struct span session_id, bool is_replaced)
 {
-    struct live_session *l = hashmap_find(&w->copies, session_id);
+    struct live_session *l = hashmap_find(&w->mirrors, session_id);
     if (!l)
         return;
     if (is_replaced && session_mirror_has_successor(w, l)) {
@@ -255,7 +255,7 @@ static void session_mirror_update(struct im_worker *w, const Live__Note *note)
     }
     if (s)
         session_teardown_moved(s);
-    struct live_session *l = hashmap_find(&w->copies, id);
+    struct live_session *l = hashmap_find(&w->mirrors, id);
     if (l && m->epoch < l->epoch && session_mirror_is_news(l, m)) {
         session_mirror_show(user_find(w, l->bare), l, m);
         session_mirror_watch(w, l);
@@ -288,7 +288,7 @@ static void session_mirror_update(struct im_worker *w, const Live__Note *note)
 static void session_mirror_take_marks(struct im_worker *w, const Live__Session *m)
 {
     struct live_session *l =
-        hashmap_find(&w->copies, span_of(m->session_id.data, m->session_id.len));
+        hashmap_find(&w->mirrors, span_of(m->session_id.data, m->session_id.len));
     if (!l || l->epoch != m->epoch)
         return;
     l->position = MAX(l->position, m->position);
@@ -300,7 +300,7 @@ static void session_mirror_take_marks(struct im_worker *w, const Live__Session *
 static void session_mirror_direct(struct im_worker *w, const Live__Directed *m)
 {
     struct live_session *l =
-        hashmap_find(&w->copies, span_of(m->session_id.data, m->session_id.len));
+        hashmap_find(&w->mirrors, span_of(m->session_id.data, m->session_id.len));
     struct presence *p = live_session_presence(m->presence);
     if (l && p && !span_is_none(p->to) && live_session_is_older(l, m->epoch, m->version)) {
         if (l->epoch != m->epoch)
@@ -360,7 +360,7 @@ void session_mirror_taken(struct im_worker *w, struct span session_id, uint64_t 
                           const struct send_marks_mark *by)
 {
     struct session *s = hashmap_find(&w->sessions, session_id);
-    const struct live_session *l = s ? NULL : hashmap_find(&w->copies, session_id);
+    const struct live_session *l = s ? NULL : hashmap_find(&w->mirrors, session_id);
     if (s)
         degraded_send_taken(s, n, by);
     else if (l)
@@ -548,15 +548,15 @@ static bool session_mirror_has_lost_node(const struct im_worker *w)
 
 void session_mirror_sweep(struct im_worker *w, bool is_log_skipped)
 {
-    if (!w->has_expiring_mirrors && !is_log_skipped && !w->outage.is_lasting &&
+    if (!w->has_expiring_mirrors && !is_log_skipped && !w->degraded.is_lasting &&
         !session_mirror_has_lost_node(w))
         return;
     w->has_expiring_mirrors = false;
-    const size_t count = hashmap_count(&w->copies);
+    const size_t count = hashmap_count(&w->mirrors);
     struct live_session **over = (struct live_session **)mem_zeroed(count + 1, sizeof(void *));
     size_t over_count = 0, ended_count = 0;
     void *value = NULL;
-    for (size_t position = 0; hashmap_next(&w->copies, &position, NULL, &value);)
+    for (size_t position = 0; hashmap_next(&w->mirrors, &position, NULL, &value);)
         if (session_mirror_is_over(w, value, is_log_skipped)) {
             over[over_count++] = value;
         } else {
@@ -571,7 +571,7 @@ void session_mirror_sweep(struct im_worker *w, bool is_log_skipped)
 void session_mirror_done(struct im_worker *w)
 {
     void *value = NULL;
-    for (size_t position = 0; hashmap_next(&w->copies, &position, NULL, &value);)
+    for (size_t position = 0; hashmap_next(&w->mirrors, &position, NULL, &value);)
         session_mirror_free(value);
-    hashmap_done(&w->copies);
+    hashmap_done(&w->mirrors);
 }

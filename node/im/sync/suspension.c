@@ -91,13 +91,13 @@ void suspension_sweep(struct im_worker *w, struct live_session *l, size_t *ended
     const uint64_t away_ms = lost_ms ? im_worker_now_ms(w) - lost_ms : 0;
     const bool is_expired = away_ms > w->settings.resume_window_ms;
     if (away_ms < SUSPENSION_AFTER_MS &&
-        !(is_expired && (w->outage.is_total || l->is_suspended)))
+        !(is_expired && (w->degraded.is_total || l->is_suspended)))
         return;
     if (!l->is_suspended &&
-        (!l->epoch || w->outage.is_lasting || !suspension_is_resumable(w, l)))
+        (!l->epoch || w->degraded.is_lasting || !suspension_is_resumable(w, l)))
         suspension_set(u, l, true);
     /* A node does not know when its own former incarnation ended. */
-    if (!w->outage.is_on && l->node_id != w->im->config.node_id &&
+    if (!w->degraded.is_on && l->node_id != w->im->config.node_id &&
         *ended_count < SUSPENSION_ENDED_MAX && !suspension_is_rejoining(u))
         *ended_count += suspension_end(w, l, is_expired && l->is_suspended);
 }

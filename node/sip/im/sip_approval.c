@@ -60,7 +60,8 @@ static void sip_approval_changed(const struct sip_subscriber_news *news, void *a
     if (is_pending && news->state == SIP_SUBSCRIBER_PENDING)
         return;
     if (is_pending && (is_approved || sip_approval_is_denial(news))) {
-        const struct presence answer = {.kind = is_approved ? PRESENCE_GRANT : PRESENCE_DENY,
+        const struct presence answer = {.kind = is_approved ? PRESENCE_SUBSCRIBED
+                                                            : PRESENCE_UNSUBSCRIBED,
                                         .from = span_text(a->user),
                                         .to = span_text(a->subscriber)};
         hub_send_subscription(a->context->hub, &answer, NULL, NULL);

@@ -155,14 +155,14 @@ static void sip_delivery_send_receipt(const struct sip_delivery *d)
         return;
     stanza_payload_write_message(&(struct stanza_payload_message){.received_id = d->packet->id},
                                  &payload);
-    const struct packet receipt = {.kind = PACKET_CHAT,
-                                   .class = d->context->settings->keeps_receipts ? PACKET_KEEP
-                                                                                 : PACKET_QUEUE,
-                                   .is_carbon_received = true,
-                                   .has_no_content = true,
-                                   .from = span_text(d->user),
-                                   .to = d->packet->from,
-                                   .body = strbuf_span(&payload)};
+    const struct packet receipt = {
+        .kind = PACKET_CHAT,
+        .class = d->context->settings->archives_receipts ? PACKET_ARCHIVED : PACKET_QUEUE,
+        .is_carbon_received = true,
+        .has_no_content = true,
+        .from = span_text(d->user),
+        .to = d->packet->from,
+        .body = strbuf_span(&payload)};
     if (row->is_from)
         hub_send_message(d->context->hub, &receipt, NULL, NULL);
 }
@@ -400,7 +400,7 @@ void sip_delivery_note_cpim(const struct sip_incoming *request)
 static void sip_delivery_request(void *arg, struct span subscriber)
 {
     struct sip_delivery *d = arg;
-    if (d->context->settings->sip_forwards_requests)
+    if (d->context->settings->sip_forwards_subscription_requests)
         sip_approval_ask(d->context, &d->approvals, span_text(d->id), span_text(d->user),
                          subscriber);
     hub_receiver_next(d->receiver);

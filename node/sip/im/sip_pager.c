@@ -58,10 +58,10 @@ static enum packet_class sip_pager_class(const struct sip_context *context,
     const struct stanza_payload_message *content = &body->content;
     if (content->text.size > 0)
         return span_has_prefix(body->id, SPAN(MESSAGE_BODY_NOTICE)) ? PACKET_QUEUE
-                                                                    : PACKET_KEEP;
+                                                                    : PACKET_ARCHIVED;
     if (content->typing != STANZA_PAYLOAD_TYPING_UNKNOWN)
-        return PACKET_PASS;
-    return context->settings->keeps_receipts ? PACKET_KEEP : PACKET_QUEUE;
+        return PACKET_TRANSIENT;
+    return context->settings->archives_receipts ? PACKET_ARCHIVED : PACKET_QUEUE;
 }
 
 static void sip_pager_send(struct sip_pager *pager, struct sip_incoming *request,

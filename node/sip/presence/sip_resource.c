@@ -143,7 +143,7 @@ bool sip_resource_select(const struct sip_notifier *notifier, struct sip_incomin
         return resource_refuse(request, 503, "sip.subscriptions_max is reached");
     if (!is_trusted &&
         sip_subscription_load_of(notifier, dialog->subscriber) + (uint32_t)member_count >=
-            settings->sip_user_subscriptions_max)
+            settings->sip_subscriptions_per_user_max)
         return resource_refuse(request, 403, "sip.subscriptions_per_user_max is reached");
     return !record_table_is_congested(notifier->table) ||
            resource_refuse(request, 503, "Replication is behind");

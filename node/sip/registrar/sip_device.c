@@ -75,7 +75,7 @@ static void device_report(const struct sip_bindings_entry *entry, uint64_t forme
         .is_untagged = true,
         .state =
             presence_state_new(&(struct presence_state){.tuples = &tuple, .tuple_count = 1}),
-        .lifetime_s = context->settings->sip_has_registration_presence ? lifetime_s : 0,
+        .lifetime_s = context->settings->sip_has_presence_from_registration ? lifetime_s : 0,
         .stamp = binding.stamp,
         .device = binding.device};
     hub_publish(context->hub, &request, NULL, NULL);

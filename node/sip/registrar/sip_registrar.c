@@ -154,7 +154,8 @@ static void registrar_apply(const struct registration *r)
         value.contact = m->contacts[i].uri.text;
         value.params = m->contacts[i].params;
         if (r->lifetimes_s[i] > 0 && !record)
-            registrar_trim(r, r->registrar->context->settings->sip_user_registrations_max - 1);
+            registrar_trim(r,
+                           r->registrar->context->settings->sip_registrations_per_user_max - 1);
         if (r->lifetimes_s[i] > 0)
             sip_bindings_put(r->registrar, span_of(r->ids[i], SIP_CONTACT_ID_SIZE), &value,
                              r->lifetimes_s[i]);

@@ -96,7 +96,8 @@ static struct span config_boolean(bool value)
 static void config_write_client_policy(struct epas_call *call)
 {
     const struct cluster_settings *s = &call->settings;
-    const uint64_t relogin_max_ms = MAX(s->soap_relogin_min_ms, s->soap_relogin_max_ms);
+    const uint64_t relogin_max_ms =
+        MAX(s->soap_relogin_lower_limit_ms, s->soap_relogin_upper_limit_ms);
     config_add_property(call, "AdhocSubscriptions.Enabled",
                         config_boolean(s->has_temporary_presence));
     config_add_property(call, "AdhocSubscriptions.MaxNum",
@@ -104,7 +105,7 @@ static void config_write_client_policy(struct epas_call *call)
     config_add_property(call, "AdhocSubscriptions.TTL",
                         decimal_text(call->arena, s->temporary_lifetime_ms / 1000));
     config_add_property(call, "CUP.SRM.LowerFailoverLoginRetryLimit",
-                        decimal_text(call->arena, s->soap_relogin_min_ms / 1000));
+                        decimal_text(call->arena, s->soap_relogin_lower_limit_ms / 1000));
     config_add_property(call, "CUP.SRM.UpperFailoverLoginRetryLimit",
                         decimal_text(call->arena, relogin_max_ms / 1000));
     config_add_property(call, "IM.AllowCutAndPaste", SPAN("true"));

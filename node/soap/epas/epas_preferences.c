@@ -145,10 +145,10 @@ static void preferences_store(struct epas_call *call, struct span payload)
     change.user = arena_text(call->arena, span_text(call->user));
     change.steps = &steps;
     change.n_steps = 1;
-    change.nodes_max = call->settings.item_nodes_max;
-    change.items_max = call->settings.items_max;
-    change.size_max = call->settings.items_size_max +
-                      read_conversation_size(call->view, span_text(call->user));
+    change.nodes_max = call->settings.pep_nodes_max;
+    change.items_max = call->settings.pep_items_max;
+    change.size_max =
+        call->settings.pep_size_max + read_conversation_size(call->view, span_text(call->user));
     epas_call_propose(call, STORE_COMMAND(ITEMS_CHANGE, items_change, &change),
                       preferences_stored);
 }

@@ -86,8 +86,9 @@ static void session_start(struct epas_call *call, enum jwt_token_type type,
     struct jwt_claims claims = auth_token_derive_claims(
         account, parent == &call->session.claims ? JWT_TOKEN_APP_SESSION : JWT_TOKEN_ACCESS,
         parent, call->arena);
-    const char *key = auth_token_issue(auth_service_keyring(call->web->auth), type, &claims,
-                                       call->settings.soap_session_ms / 1000, call->arena);
+    const char *key =
+        auth_token_issue(auth_service_keyring(call->web->auth), type, &claims,
+                         call->settings.soap_session_lifetime_ms / 1000, call->arena);
     if (!key) {
         session_fail(call, "The cluster has no session key yet; try again");
         return;

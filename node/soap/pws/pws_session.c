@@ -131,7 +131,7 @@ static void pws_session_revoke(struct pws_service *service, const char *uid, uin
         .service = service, .call = call};
     /* The keys that an application obtained outlast its own by up to one lifetime. */
     grant_revocation_stage_id(&batch, uid,
-                              expires_s + service->settings.soap_session_ms / 1000);
+                              expires_s + service->settings.soap_session_lifetime_ms / 1000);
     service->proposal_count++;
     commit_send_within(service->web.replica, service->web.loop, object_batch_command(&batch),
                        COMMIT_SEND_HTTP_MS, pws_session_revoked, r);
@@ -230,7 +230,7 @@ static void pws_session_start(struct pws_call *call, const struct auth_account *
     const char *key =
         auth_token_issue(auth_service_keyring(service->web.auth),
                          is_user ? JWT_TOKEN_SESSION : JWT_TOKEN_APP_SESSION, &claims,
-                         service->settings.soap_session_ms / 1000, call->arena);
+                         service->settings.soap_session_lifetime_ms / 1000, call->arena);
     if (!key) {
         pws_call_fail(call, PWS_LOGIN_ERROR, "The cluster has no key for sessions yet");
         return;
@@ -238,7 +238,7 @@ static void pws_session_start(struct pws_call *call, const struct auth_account *
     pws_session_set(call, is_user, &claims);
     call->session.token = arena_text(call->arena, span_text(key));
     (void)pws_store_put(service, PWS_SESSION, 0, &call->session,
-                        service->settings.soap_session_ms);
+                        service->settings.soap_session_lifetime_ms);
     pws_call_replicate(call, pws_session_stored);
 }
 

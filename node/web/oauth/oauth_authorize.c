@@ -211,7 +211,7 @@ static bool authorize_issue_token(struct oauth_call *call, struct jwt_claims *cl
     const struct authorize *a = call->state;
     struct cluster_settings settings;
     cluster_settings_get(&settings, call->view);
-    const uint64_t lifetime_s = settings.oauth_access_token_ms / 1000;
+    const uint64_t lifetime_s = settings.oauth_access_token_lifetime_ms / 1000;
     if (!claims->scope[0])
         claims->scope = OAUTH_CALL_SCOPE;
     const char *token = auth_token_issue(auth_service_keyring(call->web->auth),

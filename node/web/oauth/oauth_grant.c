@@ -28,7 +28,7 @@ static void grant_issue(struct oauth_call *call, bool has_refresh_token, uint64_
     struct jwt_claims claims = auth_token_new_claims(&call->token.account, call->arena);
     struct cluster_settings settings;
     cluster_settings_get(&settings, call->view);
-    const uint64_t lifetime_s = settings.oauth_access_token_ms / 1000;
+    const uint64_t lifetime_s = settings.oauth_access_token_lifetime_ms / 1000;
     claims.id = call->token.claims.id;
     claims.login_ms = call->token.claims.login_ms;
     claims.provider = call->token.claims.provider;
@@ -43,9 +43,9 @@ static void grant_issue(struct oauth_call *call, bool has_refresh_token, uint64_
     const uint64_t left_s = end_s > claims.issued_s ? end_s - claims.issued_s : 0;
     claims.generation = generation;
     if (has_refresh_token)
-        refresh = auth_token_issue(keyring, JWT_TOKEN_REFRESH, &claims,
-                                   generation ? left_s : settings.oauth_refresh_token_ms / 1000,
-                                   call->arena);
+        refresh = auth_token_issue(
+            keyring, JWT_TOKEN_REFRESH, &claims,
+            generation ? left_s : settings.oauth_refresh_token_lifetime_ms / 1000, call->arena);
     if (!access || (has_refresh_token && !refresh)) {
         oauth_call_fail(call, 503, "temporarily_unavailable",
                         "The cluster has no token keys yet");
@@ -245,7 +245,8 @@ static void grant_by_refresh_token(struct oauth_call *call)
     cluster_settings_get(&settings, call->view);
     const struct jwt_claims *claims = &call->token.claims;
     const uint64_t first_s = claims->generation ? claims->login_ms / 1000 : claims->issued_s;
-    if (first_s + settings.oauth_refresh_token_ms / 1000 <= monoclock_wall_us() / 1000000) {
+    if (first_s + settings.oauth_refresh_token_lifetime_ms / 1000 <=
+        monoclock_wall_us() / 1000000) {
         grant_report(call, "refresh_token", LOGIN_REASON_TOKEN_EXPIRED, NULL);
         grant_refuse(call, "The token has expired");
     } else {

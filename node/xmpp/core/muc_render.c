@@ -240,7 +240,7 @@ struct xml_node *muc_render_stored(struct arena *arena, const struct packet *p,
     if (p->is_subject && p->body.size == 0)
         muc_message_add_subject(arena, n, SPAN(""));
     /* Private messages are not in the room's archive. */
-    if (p->index && p->class == PACKET_KEEP && !is_private)
+    if (p->index && p->class == PACKET_ARCHIVED && !is_private)
         stanza_id_add(arena, n, p->room,
                       decimal_text(arena, p->host_index ? p->host_index : p->index));
     /* Of a migrated message, only the occupant's address may be known. */
@@ -291,7 +291,7 @@ struct xml_node *muc_render(struct arena *arena, const struct xmpp_session *f,
         (row->is_large || row->config->hidden_roles))
         muc_render_add_sender(arena, n, p);
     xml_node_set(arena, n, "to", session_info_address(f->session));
-    if (p->index && p->class == PACKET_KEEP && !span_is_none(im_resource(p->to)) &&
+    if (p->index && p->class == PACKET_ARCHIVED && !span_is_none(im_resource(p->to)) &&
         p->kind != PACKET_HEADLINE && read_node_has_level(im_view(f->im), LEVEL_LARGE_ROOMS))
         stanza_id_add(arena, n, span_text(f->user),
                       read_archive_id_text(arena, f->archive_tag, p->index));

@@ -47,24 +47,24 @@ static const struct {
     [PACKET_CHAT] = {STANZA_MESSAGE, STANZA_CHAT},
     [PACKET_HEADLINE] = {STANZA_MESSAGE, STANZA_HEADLINE},
     [PACKET_GROUPCHAT] = {STANZA_MESSAGE, STANZA_GROUPCHAT},
-    [PACKET_FAULT] = {STANZA_MESSAGE, STANZA_ERROR},
-    [PACKET_GET] = {STANZA_IQ, STANZA_GET},
-    [PACKET_SET] = {STANZA_IQ, STANZA_SET},
-    [PACKET_REPLY] = {STANZA_IQ, STANZA_RESULT},
-    [PACKET_REPLY_FAULT] = {STANZA_IQ, STANZA_ERROR},
+    [PACKET_ERROR] = {STANZA_MESSAGE, STANZA_ERROR},
+    [PACKET_IQ_GET] = {STANZA_IQ, STANZA_GET},
+    [PACKET_IQ_SET] = {STANZA_IQ, STANZA_SET},
+    [PACKET_IQ_RESULT] = {STANZA_IQ, STANZA_RESULT},
+    [PACKET_IQ_ERROR] = {STANZA_IQ, STANZA_ERROR},
     [PACKET_EVENT] = {STANZA_MESSAGE, STANZA_HEADLINE},
     [PACKET_ROOM] = {STANZA_PRESENCE, STANZA_AVAILABLE}, /* muc_render() sets the type */
     [PACKET_ANNOUNCEMENT] = {STANZA_MESSAGE, STANZA_NORMAL},
     [PACKET_AVAILABLE] = {STANZA_PRESENCE, STANZA_AVAILABLE},
     [PACKET_UNAVAILABLE] = {STANZA_PRESENCE, STANZA_UNAVAILABLE},
-    [PACKET_PRESENCE_FAULT] = {STANZA_PRESENCE, STANZA_ERROR},
+    [PACKET_PRESENCE_ERROR] = {STANZA_PRESENCE, STANZA_ERROR},
 };
 
 enum packet_kind xmpp_render_kind_of(const struct stanza *stanza)
 {
     const bool is_presence = stanza->kind == STANZA_PRESENCE;
     enum packet_kind kind = is_presence ? PACKET_AVAILABLE : PACKET_NORMAL;
-    while (kind < (is_presence ? PACKET_PRESENCE_FAULT : PACKET_EVENT) &&
+    while (kind < (is_presence ? PACKET_PRESENCE_ERROR : PACKET_EVENT) &&
            (render_kinds[kind].kind != stanza->kind || render_kinds[kind].type != stanza->type))
         kind++;
     return kind;
@@ -271,10 +271,14 @@ static struct xml_node *render_presence(struct arena *arena, const struct presen
                                         struct span to)
 {
     static const enum stanza_type types[] = {
-        [PRESENCE_AVAILABLE] = STANZA_AVAILABLE, [PRESENCE_UNAVAILABLE] = STANZA_UNAVAILABLE,
-        [PRESENCE_ASK] = STANZA_SUBSCRIBE,       [PRESENCE_GRANT] = STANZA_SUBSCRIBED,
-        [PRESENCE_CANCEL] = STANZA_UNSUBSCRIBE,  [PRESENCE_DENY] = STANZA_UNSUBSCRIBED,
-        [PRESENCE_FAULT] = STANZA_ERROR,         [PRESENCE_PROBE] = STANZA_PROBE,
+        [PRESENCE_AVAILABLE] = STANZA_AVAILABLE,
+        [PRESENCE_UNAVAILABLE] = STANZA_UNAVAILABLE,
+        [PRESENCE_SUBSCRIBE] = STANZA_SUBSCRIBE,
+        [PRESENCE_SUBSCRIBED] = STANZA_SUBSCRIBED,
+        [PRESENCE_UNSUBSCRIBE] = STANZA_UNSUBSCRIBE,
+        [PRESENCE_UNSUBSCRIBED] = STANZA_UNSUBSCRIBED,
+        [PRESENCE_ERROR] = STANZA_ERROR,
+        [PRESENCE_PROBE] = STANZA_PROBE,
     };
     struct xml_node *n = stanza_new(arena, STANZA_PRESENCE, types[p->kind], p->from, to,
                                     p->id.size ? p->id : SPAN_NONE);
@@ -282,7 +286,7 @@ static struct xml_node *render_presence(struct arena *arena, const struct presen
         xml_node_set_ns(arena, n, "lang", XML_NODE_NS_XML, p->lang);
     if (p->body.size)
         xml_node_add_raw(arena, n, p->body);
-    if (p->kind == PRESENCE_FAULT && p->reason)
+    if (p->kind == PRESENCE_ERROR && p->reason)
         xml_node_add(n, render_error(arena, p->reason));
     return n;
 }

@@ -24,7 +24,7 @@ static uint32_t import_message_kind(const struct stanza *stanza)
     static const enum packet_kind kinds[] = {
         [STANZA_NORMAL] = PACKET_NORMAL,     [STANZA_CHAT] = PACKET_CHAT,
         [STANZA_HEADLINE] = PACKET_HEADLINE, [STANZA_GROUPCHAT] = PACKET_GROUPCHAT,
-        [STANZA_ERROR] = PACKET_FAULT,
+        [STANZA_ERROR] = PACKET_ERROR,
     };
     struct message_class class;
     message_class_of(stanza, &class);

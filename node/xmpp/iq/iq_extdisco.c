@@ -19,7 +19,7 @@ static struct xml_node *services_answer(const struct xmpp_iq *iq,
     struct turn_server_credentials credentials;
 
     turn_server_make_credentials(span_text(settings->calls_secret), iq->requester,
-                                 wallclock_us() + settings->calls_credential_life_ms * 1000,
+                                 wallclock_us() + settings->turn_credential_lifetime_ms * 1000,
                                  &credentials);
     for (struct span next = cidr_next(&list); next.size; next = cidr_next(&list)) {
         struct turn_server s;

@@ -251,7 +251,7 @@ void iq_push_publish(struct im_worker *w, const Admin__PushDevice *device, const
                          span_text(device->options));
     xml_writer_node(&body, pubsub, SPAN(XMPP_NS_CLIENT));
     struct packet *p =
-        packet_new(&(struct packet){.kind = PACKET_SET,
+        packet_new(&(struct packet){.kind = PACKET_IQ_SET,
                                     .from = routing_domain(span_text(device->name)),
                                     .to = span_text(device->service),
                                     .id = span_text(device->handle),

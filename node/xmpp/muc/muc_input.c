@@ -131,8 +131,8 @@ static enum packet_class muc_class(const struct xmpp_iq *in)
     struct message_class class;
     like_chat.type = STANZA_CHAT;
     message_class_of(&like_chat, &class);
-    const bool keeps_receipts = im_worker_settings(in->worker)->keeps_receipts;
-    return message_class_stored(&class, keeps_receipts) == MESSAGE_CLASS_KEEP ? PACKET_KEEP
+    const bool keeps_receipts = im_worker_settings(in->worker)->archives_receipts;
+    return message_class_stored(&class, keeps_receipts) == MESSAGE_CLASS_KEEP ? PACKET_ARCHIVED
                                                                               : PACKET_QUEUE;
 }
 
@@ -171,7 +171,7 @@ static void muc_post(struct xmpp_iq *in, enum packet_kind kind, bool is_subject)
              (struct packet){.kind = kind,
                              .is_carbon_sent = is_copied,
                              .has_no_content = class.has_no_content,
-                             .class = is_subject ? PACKET_KEEP : muc_class(in),
+                             .class = is_subject ? PACKET_ARCHIVED : muc_class(in),
                              .is_subject = is_subject,
                              .to = address_full(&in->to),
                              .body = strbuf_span(&body)},

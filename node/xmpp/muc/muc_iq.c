@@ -335,16 +335,16 @@ static bool muc_iq_vcard(struct xmpp_iq *iq, const struct xml_node *payload, str
 
 static void muc_iq_pass(struct xmpp_iq *iq, bool is_request)
 {
-    static const enum packet_kind kinds[] = {[STANZA_GET] = PACKET_GET,
-                                             [STANZA_SET] = PACKET_SET,
-                                             [STANZA_RESULT] = PACKET_REPLY,
-                                             [STANZA_ERROR] = PACKET_REPLY_FAULT};
+    static const enum packet_kind kinds[] = {[STANZA_GET] = PACKET_IQ_GET,
+                                             [STANZA_SET] = PACKET_IQ_SET,
+                                             [STANZA_RESULT] = PACKET_IQ_RESULT,
+                                             [STANZA_ERROR] = PACKET_IQ_ERROR};
     CLEANUP(strbuf_done) struct strbuf body = {0};
 
     xmpp_body_write(iq->xmpp, iq->stanza->node, &body);
     struct packet *p =
         packet_new(&(struct packet){.kind = kinds[iq->stanza->type],
-                                    .class = PACKET_PASS,
+                                    .class = PACKET_TRANSIENT,
                                     .is_important = true,
                                     .from = session_info_address(iq->xmpp->session),
                                     .to = address_full(&iq->to),

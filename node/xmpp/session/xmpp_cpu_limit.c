@@ -59,7 +59,7 @@ static void share_charge(struct xmpp_session *f, uint64_t took_us)
 {
     struct xmpp_share *share = &f->share;
     struct loop *loop = im_worker_loop(f->worker);
-    const uint32_t rate = im_worker_settings(f->worker)->work_ms * 1000;
+    const uint32_t rate = im_worker_settings(f->worker)->cpu_ms_per_second * 1000;
     const uint64_t wait_ms = token_bucket_charge(&share->bucket, rate, rate / SHARE_BURST_PART,
                                                  took_us, loop_now_ms(loop));
     if (wait_ms == 0 || !f->session)

@@ -61,16 +61,16 @@ static void input_message(const struct input_stanza *in)
     static const enum packet_kind kinds[] = {
         [STANZA_NORMAL] = PACKET_NORMAL,     [STANZA_CHAT] = PACKET_CHAT,
         [STANZA_HEADLINE] = PACKET_HEADLINE, [STANZA_GROUPCHAT] = PACKET_GROUPCHAT,
-        [STANZA_ERROR] = PACKET_FAULT,
+        [STANZA_ERROR] = PACKET_ERROR,
     };
     static const enum packet_class classes[] = {
-        [MESSAGE_CLASS_PASS] = PACKET_PASS,
+        [MESSAGE_CLASS_PASS] = PACKET_TRANSIENT,
         [MESSAGE_CLASS_QUEUE] = PACKET_QUEUE,
-        [MESSAGE_CLASS_KEEP] = PACKET_KEEP,
+        [MESSAGE_CLASS_KEEP] = PACKET_ARCHIVED,
     };
     struct session *session = in->xmpp->session;
     CLEANUP(strbuf_done) struct strbuf body = {0};
-    const bool keeps_receipts = im_worker_settings(in->xmpp->worker)->keeps_receipts;
+    const bool keeps_receipts = im_worker_settings(in->xmpp->worker)->archives_receipts;
     struct message_class class;
 
     if (span_is_none(in->to.local)) { /* the server itself accepts no messages */
@@ -107,10 +107,13 @@ static void input_message(const struct input_stanza *in)
  * --------------------------------------------------------------------------------- */
 
 static const enum presence_kind input_presence_kinds[] = {
-    [STANZA_AVAILABLE] = PRESENCE_AVAILABLE, [STANZA_UNAVAILABLE] = PRESENCE_UNAVAILABLE,
-    [STANZA_SUBSCRIBE] = PRESENCE_ASK,       [STANZA_SUBSCRIBED] = PRESENCE_GRANT,
-    [STANZA_UNSUBSCRIBE] = PRESENCE_CANCEL,  [STANZA_UNSUBSCRIBED] = PRESENCE_DENY,
-    [STANZA_ERROR] = PRESENCE_FAULT,
+    [STANZA_AVAILABLE] = PRESENCE_AVAILABLE,
+    [STANZA_UNAVAILABLE] = PRESENCE_UNAVAILABLE,
+    [STANZA_SUBSCRIBE] = PRESENCE_SUBSCRIBE,
+    [STANZA_SUBSCRIBED] = PRESENCE_SUBSCRIBED,
+    [STANZA_UNSUBSCRIBE] = PRESENCE_UNSUBSCRIBE,
+    [STANZA_UNSUBSCRIBED] = PRESENCE_UNSUBSCRIBED,
+    [STANZA_ERROR] = PRESENCE_ERROR,
 };
 
 static void input_presence(const struct input_stanza *in)
@@ -172,10 +175,10 @@ static void input_presence(const struct input_stanza *in)
 static void input_pass_iq(const struct input_stanza *in)
 {
     static const enum packet_kind kinds[] = {
-        [STANZA_GET] = PACKET_GET,
-        [STANZA_SET] = PACKET_SET,
-        [STANZA_RESULT] = PACKET_REPLY,
-        [STANZA_ERROR] = PACKET_REPLY_FAULT,
+        [STANZA_GET] = PACKET_IQ_GET,
+        [STANZA_SET] = PACKET_IQ_SET,
+        [STANZA_RESULT] = PACKET_IQ_RESULT,
+        [STANZA_ERROR] = PACKET_IQ_ERROR,
     };
     struct session *session = in->xmpp->session;
     CLEANUP(strbuf_done) struct strbuf body = {0};
@@ -183,7 +186,7 @@ static void input_pass_iq(const struct input_stanza *in)
     xmpp_body_write(in->xmpp, in->stanza.node, &body);
     struct packet *p = packet_new(&(struct packet){
         .kind = kinds[in->stanza.type],
-        .class = PACKET_PASS,
+        .class = PACKET_TRANSIENT,
         .is_important = true,
         .from = session_info_address(session),
         .to = address_full(&in->to),
@@ -258,7 +261,7 @@ static void input_dispatch(struct input_stanza *in)
 {
     if (in->stanza.kind == STANZA_MESSAGE)
         displayed_marker_take(in->xmpp, in->arena, &in->stanza, &in->to);
-    if (im_worker_settings(in->xmpp->worker)->refuses_calls &&
+    if (!im_worker_settings(in->xmpp->worker)->has_calls &&
         message_class_starts_call(in->stanza.node))
         input_answer(in, STANZA_ERROR_POLICY_VIOLATION);
     else if (input_is_of_room(in))

@@ -90,7 +90,7 @@ static void flow_ask(struct xmpp_session *f)
     sm_stanza_request(&out);
     stream_channel_write(f->channel, 0, strbuf_span(&out));
     if (!f->flow.is_asked) /* the oldest request sets the deadline */
-        flow_set(f, &f->flow.ask, im_worker_settings(f->worker)->answer_ms);
+        flow_set(f, &f->flow.ask, im_worker_settings(f->worker)->answer_within_ms);
     f->flow.is_asked = true;
 }
 
@@ -110,7 +110,7 @@ static void flow_ask_due(struct wheel_timer *timer, void *arg)
     /* The answer may be in the input that the server has paused. */
     if (f->flow.is_asked && f->share.is_paused &&
         (f->share.task.is_waiting || f->share.is_window_closed))
-        flow_set(f, &f->flow.ask, im_worker_settings(f->worker)->answer_ms);
+        flow_set(f, &f->flow.ask, im_worker_settings(f->worker)->answer_within_ms);
     else if (f->flow.is_asked)
         xmpp_session_fail(f, STREAM_ERROR_CONNECTION_TIMEOUT, "no acknowledgement");
     else if (session_unacked(f->session) > 0)
@@ -146,7 +146,7 @@ void xmpp_sm_acked(struct xmpp_session *f, uint32_t h)
 
 void xmpp_sm_input_received(struct xmpp_session *f)
 {
-    flow_set(f, &f->silence, im_worker_settings(f->worker)->silence_ms);
+    flow_set(f, &f->silence, im_worker_settings(f->worker)->ping_after_idle_ms);
 }
 
 /* Probes an idle client with <r/> or a ping. If the client is gone, the TCP write fails. */

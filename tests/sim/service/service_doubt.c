@@ -27,7 +27,7 @@ static bool doubt_is_known(const struct service_node *n, const struct service_de
     const struct span id = span_of(d->id, SESSION_ID_SIZE);
     const struct im_worker *w = doubt_worker(n, d);
     const struct session *s = hashmap_find(&w->sessions, id);
-    const struct live_session *l = s ? &s->live : hashmap_find(&w->copies, id);
+    const struct live_session *l = s ? &s->live : hashmap_find(&w->mirrors, id);
     return l && (l->presence_n & UINT32_MAX) >= d->shown_n;
 }
 

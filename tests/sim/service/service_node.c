@@ -137,10 +137,10 @@ static void peer_message_received(uint64_t from, struct span message, void *arg)
         im_peer_received(((struct service_node *)arg)->im, from, message);
 }
 
-static void node_settings(struct im_settings *settings, void *arg)
+static void node_settings(struct cluster_settings *settings, void *arg)
 {
     const struct service_node *n = arg;
-    im_settings_init(settings);
+    cluster_settings_reset(settings);
     settings->resume_window_ms = SERVICE_WINDOW_MS;
     if (n->service->faults & SERVICE_FAULT_INBOXES)
         settings->inbox_max = INBOX_SMALL;

@@ -243,8 +243,8 @@ static void service_stream_send(struct service_stream *s, size_t number)
         (void)snprintf(to, sizeof(to), "%s", life->devices[m->to_device].address);
     else
         service_user_name(m->to_user, to);
-    static const enum packet_class classes[] = {[SERVICE_MESSAGE] = PACKET_KEEP,
-                                                [SERVICE_CHAT_STATE] = PACKET_PASS,
+    static const enum packet_class classes[] = {[SERVICE_MESSAGE] = PACKET_ARCHIVED,
+                                                [SERVICE_CHAT_STATE] = PACKET_TRANSIENT,
                                                 [SERVICE_RECEIPT] = PACKET_QUEUE};
     const bool is_kept = m->kind != SERVICE_CHAT_STATE, is_receipt = m->kind == SERVICE_RECEIPT;
     const struct packet fields = {.kind = PACKET_CHAT,

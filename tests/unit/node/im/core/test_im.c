@@ -130,7 +130,7 @@ static void every_device_gets_it_and_carbons_go_to_the_rest(void **state)
     imclient_await(&t->c, "M " ALICE "/x one [received]");
     imclient_await(&t->d, "M " ALICE "/x one [sent]");
     imclient_send(&t->a, (struct packet){.kind = PACKET_CHAT,
-                                         .class = PACKET_KEEP,
+                                         .class = PACKET_ARCHIVED,
                                          .is_private = true,
                                          .is_carbon_sent = true,
                                          .is_carbon_received = true,
@@ -227,7 +227,7 @@ static void iq_requests_and_replies_are_routed(void **state)
     imclient_bind(&t->b, &t->w, "bob", "y"); /* a full JID needs no presence */
     imclient_request(&t->a, BOB "/y", "ping");
     imclient_expect(&t->b, "M " ALICE "/x ping");
-    imclient_send(&t->b, (struct packet){.kind = PACKET_REPLY,
+    imclient_send(&t->b, (struct packet){.kind = PACKET_IQ_RESULT,
                                          .is_important = true,
                                          .to = SPAN(ALICE "/x"),
                                          .body = SPAN("pong")});
@@ -295,7 +295,7 @@ static void a_subscription_is_requested_and_approved(void **state)
     struct test *t = *state;
     sign_in(&t->a, &t->w, "alice", "x");
     session_want_roster(t->a.session);
-    imclient_show(&t->a, PRESENCE_ASK, 0, BOB);
+    imclient_show(&t->a, PRESENCE_SUBSCRIBE, 0, BOB);
     imclient_await(&t->a, "R " BOB " none asked");
     sign_in(&t->b, &t->w, "bob", "y"); /* the request is delivered at login */
     session_want_roster(t->b.session);
@@ -304,7 +304,7 @@ static void a_subscription_is_requested_and_approved(void **state)
     sign_in(&t->c, &t->w, "bob", "z"); /* and at each login until answered */
     t->c.read = 0;
     imclient_await(&t->c, "P " ALICE " ask");
-    imclient_show(&t->b, PRESENCE_GRANT, 0, ALICE);
+    imclient_show(&t->b, PRESENCE_SUBSCRIBED, 0, ALICE);
     imclient_await(&t->b, "R " ALICE " from");
     imclient_await(&t->a, "R " BOB " to");
     imclient_await(&t->a, "P " BOB "/z available 0");
@@ -312,9 +312,9 @@ static void a_subscription_is_requested_and_approved(void **state)
     imclient_await(&t->a, "P " BOB " grant");
     t->a.read = 0;
     imclient_await(&t->a, "P " BOB "/y available 0");
-    imclient_show(&t->b, PRESENCE_ASK, 0, ALICE);
+    imclient_show(&t->b, PRESENCE_SUBSCRIBE, 0, ALICE);
     imclient_await(&t->a, "P " BOB " ask");
-    imclient_show(&t->a, PRESENCE_GRANT, 0, BOB);
+    imclient_show(&t->a, PRESENCE_SUBSCRIBED, 0, BOB);
     imclient_await(&t->b, "R " ALICE " both");
     imclient_await(&t->b, "P " ALICE "/x available 0");
     session_roster_remove(t->a.session, session_count(t->a.session), SPAN(BOB), SPAN("gone"),
@@ -323,7 +323,7 @@ static void a_subscription_is_requested_and_approved(void **state)
     imclient_await(&t->b, "P " ALICE "/x unavailable");
     imclient_await(&t->a, "P " BOB "/y unavailable");
     assert_int_equal(imclient_times(&t->a, "W gone 0"), 1);
-    imclient_show(&t->a, PRESENCE_ASK, 0, "nobody@" IMWORLD_DOMAIN);
+    imclient_show(&t->a, PRESENCE_SUBSCRIBE, 0, "nobody@" IMWORLD_DOMAIN);
     imclient_await(&t->a, "R nobody@" IMWORLD_DOMAIN " none asked");
     assert_int_equal(imclient_times(&t->a, "P nobody@" IMWORLD_DOMAIN " deny"), 0);
 }
@@ -414,7 +414,7 @@ static void binding_the_same_resource_replaces_the_session(void **state)
 static void the_oldest_session_is_replaced_over_the_limit(void **state)
 {
     struct test *t = *state;
-    t->w.settings.sessions_max = 2;
+    t->w.settings.resources_max = 2;
     imworld_close(&t->w);
     imworld_open(&t->w);
     sign_in(&t->a, &t->w, "alice", "x");
@@ -481,7 +481,7 @@ static void shutdown_with_operations_in_progress(void **state)
     session_want_roster(t->a.session);
     sign_in(&t->b, &t->w, "bob", "y");
     session_enable_acks(t->b.session, true);
-    imclient_show(&t->a, PRESENCE_ASK, 0, CAROL);
+    imclient_show(&t->a, PRESENCE_SUBSCRIBE, 0, CAROL);
     const uint64_t until_ms = monoclock_ms() + 1500;
     while (monoclock_ms() < until_ms)
         imworld_turn(&t->w);

@@ -62,7 +62,7 @@ static void room_and_nick_survive_the_store(void **state)
         {"groupchat message", PACKET_GROUPCHAT, "r@c", "1", "r@c", "al"},
         {"private message", PACKET_CHAT, "r@c/bo", "1", "r@c", "al"},
         {"from the room", PACKET_GROUPCHAT, "r@c", "1", "r@c", NULL},
-        {"IQ request", PACKET_GET, "b@d/x", "r@c/bo", "r@c", "al"},
+        {"IQ request", PACKET_IQ_GET, "b@d/x", "r@c/bo", "r@c", "al"},
         {"no room", PACKET_CHAT, "b@d/x", "1", NULL, NULL},
     };
     (void)state;

@@ -221,12 +221,12 @@ static void a_watcher_requests_a_subscription_and_follows_its_state(void **state
     assert_int_equal(w.permission, WATCHER_PENDING);
     assert_false(presence_state_is_open(watcher_state(&w)));
     imclient_await(&test->a, "P " CAROL " ask");
-    imclient_show(&test->a, PRESENCE_DENY, 0, CAROL);
+    imclient_show(&test->a, PRESENCE_UNSUBSCRIBED, 0, CAROL);
     await_event("rejected:offline");
     watcher_stop(&w);
     watcher_start(hubs[N2], &w, SPAN(ALICE));
     imclient_await(&test->a, "P " CAROL " ask");
-    imclient_show(&test->a, PRESENCE_GRANT, 0, CAROL);
+    imclient_show(&test->a, PRESENCE_SUBSCRIBED, 0, CAROL);
     await_event("active:available");
     const struct session_block_change block = {.add = &w.subscriber, .add_count = 1};
     session_block(test->a.session, session_count(test->a.session), &block, SPAN("b"),
@@ -252,7 +252,7 @@ static void received(void *arg, const struct packet *p)
 static void say(const char *to, const char *text)
 {
     const struct packet p = {.kind = PACKET_CHAT,
-                             .class = PACKET_KEEP,
+                             .class = PACKET_ARCHIVED,
                              .from = SPAN(ALICE),
                              .to = span_text(to),
                              .body = span_text(text)};

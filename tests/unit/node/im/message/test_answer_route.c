@@ -21,7 +21,7 @@ static void enter(struct test *t, enum packet_kind kind, const char *to, const c
 
 static void enter_bounce(struct test *t)
 {
-    struct packet *p = packet_new(&(struct packet){.kind = PACKET_GET,
+    struct packet *p = packet_new(&(struct packet){.kind = PACKET_IQ_GET,
                                                    .from = SPAN(ALICE "/x"),
                                                    .to = SPAN(CAROL),
                                                    .id = SPAN("ask"),
@@ -32,12 +32,12 @@ static void enter_bounce(struct test *t)
 
 static void expect_each_answer_once(struct test *t)
 {
-    enter(t, PACKET_REPLY, ALICE "/other", "foreign");
+    enter(t, PACKET_IQ_RESULT, ALICE "/other", "foreign");
     enter(t, PACKET_NORMAL, ALICE "/x", "result");
-    enter(t, PACKET_FAULT, ALICE "/x", "error");
-    enter(t, PACKET_REPLY_FAULT, ALICE "/x", "refusal");
+    enter(t, PACKET_ERROR, ALICE "/x", "error");
+    enter(t, PACKET_IQ_ERROR, ALICE "/x", "refusal");
     enter_bounce(t);
-    enter(t, PACKET_REPLY, ALICE "/x", "reply");
+    enter(t, PACKET_IQ_RESULT, ALICE "/x", "reply");
     imclient_await(&t->a, "M " CAROL " reply");
     assert_int_equal(imclient_times(&t->a, "M " CAROL " foreign"), 0);
     assert_int_equal(imclient_times(&t->a, "M " CAROL " result"), 1);
@@ -56,7 +56,7 @@ static void bind_unnoticed(struct test *t, int node)
 static void add_stale_mirror(struct test *t, const char *resource)
 {
     imcluster_hear_of(&t->c.nodes[N3], ALICE, resource, 0);
-    IMWORLD_UNTIL(&t->c.nodes[N3], hashmap_count(&entry_worker(t)->copies) == 1);
+    IMWORLD_UNTIL(&t->c.nodes[N3], hashmap_count(&entry_worker(t)->mirrors) == 1);
 }
 
 static void without_a_mirror(void **state)

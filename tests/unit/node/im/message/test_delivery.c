@@ -23,8 +23,8 @@ struct delivery_case {
 
 #define BARE "b@d"
 #define FULL "b@d/r"
-#define KEPT PACKET_KEEP
-#define LIVE PACKET_PASS
+#define KEPT PACKET_ARCHIVED
+#define LIVE PACKET_TRANSIENT
 
 static const struct delivery_case cases[] = {
     {"chat to bare, no sessions", PACKET_CHAT, KEPT, BARE, false, "", DELIVERY_STORED, ""},
@@ -48,10 +48,10 @@ static const struct delivery_case cases[] = {
     {"headline to bare", PACKET_HEADLINE, LIVE, BARE, false, "+-", DELIVERY_DONE, "t."},
     {"headline to bare, only negative", PACKET_HEADLINE, LIVE, BARE, false, "-", DELIVERY_DROP,
      "."},
-    {"error to bare", PACKET_FAULT, LIVE, BARE, false, "+", DELIVERY_DROP, "."},
+    {"error to bare", PACKET_ERROR, LIVE, BARE, false, "+", DELIVERY_DROP, "."},
     {"groupchat to bare", PACKET_GROUPCHAT, LIVE, BARE, false, "+", DELIVERY_BOUNCE, "."},
-    {"request to bare", PACKET_GET, LIVE, BARE, false, "+", DELIVERY_BOUNCE, "."},
-    {"reply to bare", PACKET_REPLY, LIVE, BARE, false, "+", DELIVERY_DROP, "."},
+    {"request to bare", PACKET_IQ_GET, LIVE, BARE, false, "+", DELIVERY_BOUNCE, "."},
+    {"reply to bare", PACKET_IQ_RESULT, LIVE, BARE, false, "+", DELIVERY_DROP, "."},
 
     {"chat to full", PACKET_CHAT, KEPT, FULL, false, "+!+", DELIVERY_DONE, ".t"},
     {"chat to full, carbons", PACKET_CHAT, KEPT, FULL, false, "P!+", DELIVERY_DONE, "ct"},
@@ -67,17 +67,16 @@ static const struct delivery_case cases[] = {
     {"private chat to full", PACKET_CHAT, KEPT, FULL, true, "P!+", DELIVERY_DONE, ".t"},
     {"headline to full", PACKET_HEADLINE, LIVE, FULL, false, "+!+", DELIVERY_DONE, ".t"},
     {"headline to full, gone", PACKET_HEADLINE, LIVE, FULL, false, "+", DELIVERY_DROP, "."},
-    {"error to full", PACKET_FAULT, LIVE, FULL, false, "!o", DELIVERY_DONE, "t"},
-    {"error to full, gone", PACKET_FAULT, LIVE, FULL, false, "+", DELIVERY_DROP, "."},
+    {"error to full", PACKET_ERROR, LIVE, FULL, false, "!o", DELIVERY_DONE, "t"},
+    {"error to full, gone", PACKET_ERROR, LIVE, FULL, false, "+", DELIVERY_DROP, "."},
     {"groupchat to full", PACKET_GROUPCHAT, LIVE, FULL, false, "!+", DELIVERY_DONE, "t"},
     {"groupchat to full, gone", PACKET_GROUPCHAT, LIVE, FULL, false, "+", DELIVERY_BOUNCE, "."},
-    {"get to full", PACKET_GET, LIVE, FULL, false, "!o", DELIVERY_DONE, "t"},
-    {"get to full, gone", PACKET_GET, LIVE, FULL, false, "+", DELIVERY_BOUNCE, "."},
-    {"set to full, gone", PACKET_SET, LIVE, FULL, false, "", DELIVERY_BOUNCE, ""},
-    {"reply to full", PACKET_REPLY, LIVE, FULL, false, "!o", DELIVERY_DONE, "t"},
-    {"reply to full, gone", PACKET_REPLY, LIVE, FULL, false, "+", DELIVERY_DROP, "."},
-    {"error reply to full, gone", PACKET_REPLY_FAULT, LIVE, FULL, false, "+", DELIVERY_DROP,
-     "."},
+    {"get to full", PACKET_IQ_GET, LIVE, FULL, false, "!o", DELIVERY_DONE, "t"},
+    {"get to full, gone", PACKET_IQ_GET, LIVE, FULL, false, "+", DELIVERY_BOUNCE, "."},
+    {"set to full, gone", PACKET_IQ_SET, LIVE, FULL, false, "", DELIVERY_BOUNCE, ""},
+    {"reply to full", PACKET_IQ_RESULT, LIVE, FULL, false, "!o", DELIVERY_DONE, "t"},
+    {"reply to full, gone", PACKET_IQ_RESULT, LIVE, FULL, false, "+", DELIVERY_DROP, "."},
+    {"error reply to full, gone", PACKET_IQ_ERROR, LIVE, FULL, false, "+", DELIVERY_DROP, "."},
 };
 
 static size_t places_of(const char *text, struct delivery_place *places)

@@ -27,11 +27,11 @@ static int setup(void **state)
 static void set_outage(struct session *s, bool is_on)
 {
     struct im_worker *w = session_worker(s);
-    degraded_mode_close(&w->outage);
-    w->outage.is_on = is_on;
+    degraded_mode_close(&w->degraded);
+    w->degraded.is_on = is_on;
     if (is_on)
         return;
-    degraded_mode_open(&w->outage, w);
+    degraded_mode_open(&w->degraded, w);
     session_input_pump(s);
 }
 
@@ -124,7 +124,7 @@ static void a_copy_hides_no_new_message_with_its_number(void **state)
 static void say_without_id(struct imclient *c, const char *text)
 {
     imclient_send(c, (struct packet){.kind = PACKET_CHAT,
-                                     .class = PACKET_KEEP,
+                                     .class = PACKET_ARCHIVED,
                                      .is_important = true,
                                      .to = span_text(BOB),
                                      .body = span_text(text)});

@@ -18,7 +18,7 @@ static int setup(void **state)
 {
     (void)state;
     imworld_make(&world);
-    world.settings.unreached_ms = SOON_MS;
+    world.settings.unreached_after_ms = SOON_MS;
     for (unsigned i = 0; i < IMWORLD_WORKERS; i++)
         feed_load_settings(world.im->workers[i]);
     imclient_bind(&alice, &world, "alice", "x");

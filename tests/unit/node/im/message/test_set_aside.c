@@ -24,8 +24,8 @@ static struct im_worker *lose_quorum(struct test *t)
 {
     imclient_bind(&t->a, &t->c.nodes[N1], "alice", "x");
     struct im_worker *w = session_worker(t->a.session);
-    degraded_mode_close(&w->outage);
-    w->outage.is_on = true;
+    degraded_mode_close(&w->degraded);
+    w->degraded.is_on = true;
     return w;
 }
 
@@ -46,7 +46,7 @@ static void joins_wait_up_to_the_limit_and_delay_nothing(void **state)
     assert_int_equal(input_order_pending(s, 0), 0);
     assert_int_equal(inbound_seq_safe_past(&s->inbound, 0), s->inbound.last_n);
 
-    degraded_mode_open(&w->outage, w);
+    degraded_mode_open(&w->degraded, w);
     IMWORLD_UNTIL(t->a.w, inbound_seq_is_quiet(&s->inbound) && s->occupancies);
     assert_int_equal(s->inbound.aside_count, 0);
 }
@@ -60,7 +60,7 @@ static void joins_and_leaves_keep_their_order(void **state)
     join(&t->a, 2);
     rooms_leave(s, session_count(s), SPAN_NONE, SPAN(""), SPAN_NONE, NULL);
     join(&t->a, 2);
-    degraded_mode_open(&w->outage, w);
+    degraded_mode_open(&w->degraded, w);
     IMWORLD_UNTIL(t->a.w, inbound_seq_is_quiet(&s->inbound));
     feed_follow(w, UINT64_MAX);
     assert_true(span_is_none(rooms_nick(s, SPAN("1" SERVICE))));

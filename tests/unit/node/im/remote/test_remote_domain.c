@@ -40,12 +40,12 @@ static void a_component_on_another_node_exchanges_stanzas(void **state)
     outsider_reach(&t->a);
     imclient_say(&t->a, CONTACT, "there?");
     outsider_await(&o, "M " ALICE "/x there?");
-    outsider_say(&o, PACKET_PASS, ALICE "/x", "live");
+    outsider_say(&o, PACKET_TRANSIENT, ALICE "/x", "live");
     imclient_await(&t->a, "M " CONTACT " live");
-    outsider_say(&o, PACKET_KEEP, ALICE, "kept");
+    outsider_say(&o, PACKET_ARCHIVED, ALICE, "kept");
     imclient_await(&t->a, "M " CONTACT " kept");
     assert_int_equal(archived(t, ALICE), 2);
-    outsider_say(&o, PACKET_KEEP, "nobody@" IMWORLD_DOMAIN, "lost");
+    outsider_say(&o, PACKET_ARCHIVED, "nobody@" IMWORLD_DOMAIN, "lost");
     outsider_await(&o, "M " CONTACT " lost service-unavailable");
     imclient_show(&t->a, PRESENCE_AVAILABLE, 0, CONTACT);
     outsider_await(&o, "P " ALICE "/x " CONTACT " available");
@@ -154,10 +154,10 @@ static void messages_from_a_component_obey_the_settings(void **state)
     outsider_allow(w); /* changing a setting reloads all of them */
     outsider_open(&o, w);
     IMWORLD_UNTIL(w, !im_worker_settings(im_worker_of(w->im, SPAN(GATE)))->has_archive);
-    outsider_say(&o, PACKET_KEEP, BOB, "anybody?");
+    outsider_say(&o, PACKET_ARCHIVED, BOB, "anybody?");
     outsider_await(&o, "M " CONTACT " anybody? service-unavailable");
     imcluster_sign_in(&t->c, &t->a, N1, "alice", "x");
-    outsider_say(&o, PACKET_KEEP, ALICE, "off the record");
+    outsider_say(&o, PACKET_ARCHIVED, ALICE, "off the record");
     imclient_await(&t->a, "M " CONTACT " off the record");
     imclient_say(&t->a, CONTACT, "neither is this");
     outsider_await(&o, "M " ALICE "/x neither is this");
@@ -174,7 +174,7 @@ static void no_state_is_kept_for_unknown_domains(void **state)
     struct outsider o;
     outsider_allow(&t->c.nodes[N1]);
     outsider_open(&o, &t->c.nodes[N1]);
-    outsider_say(&o, PACKET_PASS, "x@nowhere.test", "hello");
+    outsider_say(&o, PACKET_TRANSIENT, "x@nowhere.test", "hello");
     outsider_await(&o, "M " CONTACT " hello remote-server-not-found");
     assert_null(hashmap_find(&im_worker_of(im, nowhere)->remote_domains, nowhere));
     outsider_close(&o);

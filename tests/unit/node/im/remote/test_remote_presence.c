@@ -8,17 +8,17 @@
 /* Creates a mutual subscription between Alice and the contact. */
 static void befriend(struct test *t, struct outsider *o)
 {
-    imclient_show(&t->a, PRESENCE_ASK, 0, CONTACT);
+    imclient_show(&t->a, PRESENCE_SUBSCRIBE, 0, CONTACT);
     imclient_await(&t->a, "R " CONTACT " none asked");
     outsider_await(o, "P " ALICE " " CONTACT " ask");
-    outsider_show(o, PRESENCE_GRANT, ALICE);
+    outsider_show(o, PRESENCE_SUBSCRIBED, ALICE);
     outsider_show(o, PRESENCE_AVAILABLE, ALICE);
     imclient_await(&t->a, "P " CONTACT " grant");
     imclient_await(&t->a, "R " CONTACT " to");
     imclient_await(&t->a, "P " CONTACT "/phone available 0"); /* only after the approval */
-    outsider_show(o, PRESENCE_ASK, ALICE);
+    outsider_show(o, PRESENCE_SUBSCRIBE, ALICE);
     imclient_await(&t->a, "P " CONTACT " ask");
-    imclient_show(&t->a, PRESENCE_GRANT, 0, CONTACT);
+    imclient_show(&t->a, PRESENCE_SUBSCRIBED, 0, CONTACT);
     imclient_await(&t->a, "R " CONTACT " both");
     outsider_await(o, "P " ALICE " " CONTACT " grant");
     outsider_await(o, "P " ALICE "/x " CONTACT " available");
@@ -68,10 +68,10 @@ static void subscriptions_can_be_cancelled(void **state)
     struct test *t = *state;
     struct outsider o;
     begin(t, &o);
-    imclient_show(&t->a, PRESENCE_DENY, 0, CONTACT);
+    imclient_show(&t->a, PRESENCE_UNSUBSCRIBED, 0, CONTACT);
     imclient_await(&t->a, "R " CONTACT " to");
     outsider_await(&o, "P " ALICE " " CONTACT " deny");
-    outsider_show(&o, PRESENCE_DENY, ALICE);
+    outsider_show(&o, PRESENCE_UNSUBSCRIBED, ALICE);
     imclient_await(&t->a, "P " CONTACT " deny");
     imclient_await(&t->a, "R " CONTACT " none");
     outsider_close(&o);
@@ -86,7 +86,7 @@ static void a_component_disconnects_and_reconnects(void **state)
     begin(t, &o);
     outsider_close(&o);
     imclient_await(&t->a, "P " CONTACT "/phone unavailable");
-    imclient_show(&t->a, PRESENCE_ASK, 0, "y@" GATE); /* no component is connected */
+    imclient_show(&t->a, PRESENCE_SUBSCRIBE, 0, "y@" GATE); /* no component is connected */
     imclient_await(&t->a, "R y@" GATE " none asked");
     outsider_open(&o, &t->c.nodes[N3]);
     IMWORLD_UNTIL(o.w, outsider_knows(&o, "P " ALICE "/x " CONTACT " available") &&

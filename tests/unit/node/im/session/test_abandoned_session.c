@@ -12,8 +12,8 @@ static struct im_worker *bobs_worker(struct test *t, int node)
 /* Makes the worker behave as the survivor of a pair. The fixture always has a leader. */
 static void lose_quorum(struct im_worker *w)
 {
-    degraded_mode_close(&w->outage);
-    w->outage.is_on = w->outage.is_total = true;
+    degraded_mode_close(&w->degraded);
+    w->degraded.is_on = w->degraded.is_total = true;
 }
 
 static void bind_after_refusal(struct imclient *c, struct imworld *w, const char *user,
@@ -85,7 +85,7 @@ static void check_bind_without_a_quorum(struct test *t, int node)
     assert_null(user_live(t->b2.session->user, SPAN("y")));
     imclient_await(&t->b2, "M " ALICE "/x 2 [late]");
 
-    degraded_mode_open(&w->outage, w);
+    degraded_mode_open(&w->degraded, w);
     imclient_await(&t->a, "P " BOB "/y unavailable");
     IMWORLD_UNTIL(t->a.w, t->b.is_ended && session_epoch(t->b2.session) == 1);
     imclient_say(&t->a, BOB "/y", "last");
@@ -117,7 +117,7 @@ static void later_messages_wait_for_the_end(void **state)
     imclient_say(&t->a, BOB "/y", "1");
     imclient_say(&t->a, BOB "/y", "2");
     IMWORLD_UNTIL(t->a.w, t->b.count == 2 && t->b2.session->deferred_count == 2);
-    degraded_mode_open(&w->outage, w);
+    degraded_mode_open(&w->degraded, w);
     imclient_await(&t->b2, "M " ALICE "/x 2 [late]");
     assert_int_equal(imclient_times(&t->b2, "M " ALICE "/x 1 [late]"), 0);
 }
@@ -130,7 +130,7 @@ static void the_session_of_another_user_stays(void **state)
     bind_after_refusal(&t->a2, &t->c.nodes[N3], ALICE, &t->b, h);
     imclient_say(&t->a, BOB, "last");
     imclient_await(&t->b, "M " ALICE "/x last");
-    assert_non_null(hashmap_find(&bobs_worker(t, N3)->copies, session_info_id(t->b.session)));
+    assert_non_null(hashmap_find(&bobs_worker(t, N3)->mirrors, session_info_id(t->b.session)));
 }
 
 int main(void)

@@ -284,7 +284,7 @@ static void the_queue_limit_can_be_changed(void **state)
 {
     enum { FEWER = 10 };
     struct test *t = *state;
-    const struct im_settings *now = NULL;
+    const struct cluster_settings *now = NULL;
     sign_in(&t->a, &t->w, "alice", "x", false);
     sign_in(&t->b, &t->w, "bob", "y", true);
     for (int i = 0; i < 2 * FEWER; i++)
@@ -436,7 +436,7 @@ static void after_a_kill_the_count_is_exact_and_nothing_is_repeated(void **state
     assert_int_equal(waitpid(pid, NULL, 0), pid);
 
     struct test *t = mem_zeroed(1, sizeof(*t));
-    im_settings_init(&t->w.settings);
+    cluster_settings_reset(&t->w.settings);
     memcpy(t->w.dir.path, life.dir, sizeof(t->w.dir.path));
     imworld_open(&t->w);
     memcpy(t->b.id, life.id, sizeof(t->b.id));

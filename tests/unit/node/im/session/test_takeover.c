@@ -363,7 +363,7 @@ static uint32_t resume_twice_with_one_h(struct test *t, size_t first)
     imclient_await(&t->b2, "an IQ");
     const struct live_session *copy = NULL;
     IMWORLD_UNTIL(node,
-                  first == N3 || ((copy = hashmap_find(&w->copies, id)) && copy->epoch == 2));
+                  first == N3 || ((copy = hashmap_find(&w->mirrors, id)) && copy->epoch == 2));
 
     t->b3.w = node;
     session_resume(w, SPAN(BOB), id, h, &frontend, &t->b3, imclient_resumed, &t->b3.request);

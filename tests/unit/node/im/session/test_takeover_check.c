@@ -7,7 +7,7 @@
 
 static const struct live_session *bobs_mirror(struct test *t)
 {
-    return hashmap_find(&im_worker_of(t->c.nodes[N3].im, SPAN(BOB))->copies,
+    return hashmap_find(&im_worker_of(t->c.nodes[N3].im, SPAN(BOB))->mirrors,
                         span_of(t->b.id, SESSION_ID_SIZE));
 }
 

@@ -15,7 +15,7 @@ static void input_pauses_over_the_limit(void **state)
     imworld_make(&world);
     imworld_befriend(&world, "alice@" IMWORLD_DOMAIN, "bob@" IMWORLD_DOMAIN);
     imclient_bind(&alice, &world, "alice", "a");
-    session_worker(alice.session)->settings.reach = RATE;
+    session_worker(alice.session)->settings.recipients_per_second = RATE;
 
     fanout_limit_add(alice.session, BURST - 1);
     imclient_show(&alice, PRESENCE_AVAILABLE, 0, NULL); /* this uses up the burst */

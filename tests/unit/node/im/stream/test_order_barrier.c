@@ -115,7 +115,7 @@ static void carbons_keep_their_order(void **state)
     gather(t);
     t->c.is_slow = true;
     imclient_send(&t->a, (struct packet){.kind = PACKET_CHAT,
-                                         .class = PACKET_PASS,
+                                         .class = PACKET_TRANSIENT,
                                          .is_carbon_sent = true,
                                          .to = SPAN(CAROL),
                                          .body = SPAN("live")});
@@ -136,8 +136,8 @@ static void order_is_kept_to_and_from_components(void **state)
     outsider_open(&o, &t->c.nodes[N2]);
     outsider_reach(&t->a);
     t->c.is_slow = true;
-    outsider_say(&o, PACKET_PASS, ALICE, "live");
-    outsider_say(&o, PACKET_KEEP, ALICE, "kept");
+    outsider_say(&o, PACKET_TRANSIENT, ALICE, "live");
+    outsider_say(&o, PACKET_ARCHIVED, ALICE, "kept");
     imclient_hint(&t->a, CONTACT, "live");
     imclient_say(&t->a, CONTACT, "kept");
     let_the_log_continue(t, &t->a);
@@ -259,7 +259,7 @@ static void a_session_update_does_not_reorder_a_held_stanza(void **state)
     turn_alone(t->a.w);
     const uint64_t next = replica_applied(w->replica) + 20; /* leaves room for other entries */
     struct packet *p = packet_new(&(struct packet){.kind = PACKET_CHAT,
-                                                   .class = PACKET_PASS,
+                                                   .class = PACKET_TRANSIENT,
                                                    .from = SPAN(ALICE "/x"),
                                                    .to = SPAN(BOB "/y"),
                                                    .body = SPAN("live")});
@@ -290,7 +290,7 @@ static void a_worker_stops_during_a_barrier(void **state)
     turn_alone(w);
     for (unsigned i = 0; i < IMWORLD_WORKERS; i++)
         im_lifecycle_close_worker(w->im, i, imworld_worker_closed, w);
-    degraded_mode_begin(&im_worker_of(w->im, SPAN(ALICE))->outage); /* as on ERR_NOT_LEADER */
+    degraded_mode_begin(&im_worker_of(w->im, SPAN(ALICE))->degraded); /* as on ERR_NOT_LEADER */
     imcluster_hurry(&t->c);
     IMWORLD_UNTIL(w, w->closed_count == IMWORLD_WORKERS);
 }

@@ -486,7 +486,7 @@ static void stanzas_of_federated_rooms_have_a_size_limit(void **state)
 {
     (void)state;
     const struct outbound_queue_limits small = {.count_max = 100, .size_max = 4};
-    const enum packet_kind kinds[] = {PACKET_GROUPCHAT, PACKET_FAULT};
+    const enum packet_kind kinds[] = {PACKET_GROUPCHAT, PACKET_ERROR};
     for (size_t k = 0; k < COUNT_OF(kinds); k++) {
         const struct packet fields = {.kind = kinds[k], .body = SPAN("<b/>")};
         struct packet *p = packet_new(&fields);

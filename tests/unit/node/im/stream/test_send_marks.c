@@ -178,7 +178,7 @@ static void a_message_that_the_log_refuses_releases_its_number(void **state)
     CLEANUP(mem_release) char *body = mem_zeroed(COMMAND_SIZE_MAX + 1, 1);
     memset(body, 'x', COMMAND_SIZE_MAX);
     imclient_send(&t->a, (struct packet){.kind = PACKET_CHAT,
-                                         .class = PACKET_KEEP,
+                                         .class = PACKET_ARCHIVED,
                                          .to = SPAN(BOB),
                                          .id = SPAN("large"),
                                          .body = span_text(body)});

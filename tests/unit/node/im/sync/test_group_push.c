@@ -55,7 +55,7 @@ static void resume(struct imclient *c, struct imworld *w, const struct imclient 
 static uint64_t mirrored_index(struct imworld *w, const struct imclient *c)
 {
     const struct live_session *mirror = hashmap_find(
-        &im_worker_of(w->im, span_text(c->user))->copies, span_of(c->id, sizeof(c->id)));
+        &im_worker_of(w->im, span_text(c->user))->mirrors, span_of(c->id, sizeof(c->id)));
     return mirror ? mirror->group_index : 0;
 }
 

@@ -23,7 +23,7 @@ static bool is_suspended_after_a_failure(struct test *t, bool is_resumable)
         if (w->live_receive.peers[i].node == t->c.nodes[N2].node_id)
             w->live_receive.peers[i].lost_ms -= SUSPENSION_AFTER_MS;
     session_mirror_sweep(w, false);
-    const struct live_session *l = hashmap_find(&w->copies, span_of(t->b.id, SESSION_ID_SIZE));
+    const struct live_session *l = hashmap_find(&w->mirrors, span_of(t->b.id, SESSION_ID_SIZE));
     assert_non_null(l);
     return l->is_suspended;
 }

@@ -20,7 +20,7 @@ static int share_setup(void **state)
     imworld_make(&world);
     xmppclient_sign_in(&bob, &world, "bob", "y");
     xmppclient_sign_in(&alice, &world, "alice", "x");
-    im_worker_of(world.im, SPAN("alice@" IMWORLD_DOMAIN))->settings.work_ms = WORK_MS;
+    im_worker_of(world.im, SPAN("alice@" IMWORLD_DOMAIN))->settings.cpu_ms_per_second = WORK_MS;
     return 0;
 }
 

@@ -9,7 +9,7 @@
 #include "tests/support/turnedclock.h"
 #include "tests/support/xmppworld.h"
 
-enum { SILENCE_MS = 600000, OVERDUE_MS = 60000 }; /* as in im_settings_init() */
+enum { SILENCE_MS = 600000, OVERDUE_MS = 60000 }; /* as in cluster_settings_reset() */
 #define ALICE "alice@" IMWORLD_DOMAIN
 #define SM    "xmlns='urn:xmpp:sm:3'"
 #define ASK   "<r " SM "/>"
