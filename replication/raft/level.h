@@ -87,4 +87,6 @@ enum {
     LEVEL_PRECONDITIONS = 4,
     LEVEL_OWNERS_LEAVE = 4, /* unregistering from a room ends any affiliation */
     LEVEL_RECENT_ANNOUNCEMENTS = 4,
+
+    LEVEL_COPY_CONTENT = 5, /* a message is a copy only if its content is the same */
 };

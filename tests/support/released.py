@@ -22,7 +22,8 @@ RELEASE_0_1_0 = "a33fadf"
 RELEASE_0_2_0 = "346ed9f4"  # its programs report 0.1.0
 RELEASE_0_3_0 = "ec5906a7"
 RELEASE_0_4_0 = "d7c63ba8"
-RELEASES = (RELEASE_0_1_0, RELEASE_0_2_0, RELEASE_0_3_0, RELEASE_0_4_0)
+RELEASE_0_5_0 = "7d95d61c"
+RELEASES = (RELEASE_0_1_0, RELEASE_0_2_0, RELEASE_0_3_0, RELEASE_0_4_0, RELEASE_0_5_0)
 # The baseline of the upgrade test and the benchmarks. Cases of the others are in long_only.txt.
 PREVIOUS = RELEASES[-1]
 LAYERS = ("base", "proto", "replication", "cluster", "admin", "node")
