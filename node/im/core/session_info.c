@@ -31,6 +31,6 @@ uint64_t session_info_safe(const struct session *s)
 uint32_t session_info_resume_window_ms(const struct session *s)
 {
     enum { RELOAD_MS = 5000 };
-    const uint32_t now_ms = s->worker->settings.resume_window_ms;
+    const uint32_t now_ms = (uint32_t)s->worker->settings.resume_window_ms;
     return s->is_page_closed ? RELOAD_MS : MAX(s->window_reported_ms, now_ms);
 }

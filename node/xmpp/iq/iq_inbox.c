@@ -358,7 +358,7 @@ void iq_inbox_handle(struct xmpp_iq *iq, const struct xml_node *payload)
     r->address = arena_copy(&r->list.arena, session_info_address(s));
     r->has_messages = span_is_none(messages) || xml_node_is_true(messages);
     const struct spool *spool = iq->worker->im->config.spool;
-    r->is_degraded = iq->worker->outage.is_on || (spool && spool_is_catching_up(spool));
+    r->is_degraded = iq->worker->degraded.is_on || (spool && spool_is_catching_up(spool));
     xmpp_iq_ticket(iq, &r->ticket);
     r->list.view = xmpp_iq_view(iq);
     r->list.user = im_bare(r->address);
