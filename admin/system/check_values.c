@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/system/check_values.h"
 
-#include <stdlib.h>
-
 #include "base/util/cleanup.h"
 #include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/config/node_config.h"
@@ -11,19 +9,14 @@
 #include "proto/rpc/setup_values.h"
 #include "replication/replica.h"
 
-static bool security_is_weak(const struct setup_value *row,
-                             const struct cluster_settings *settings)
+static bool values_are_met(const struct setup_value *row,
+                           const struct cluster_settings *settings)
 {
     CLEANUP(strbuf_done) struct strbuf value = {0};
-    const struct settings_key *key =
-        settings_find(&cluster_settings_table, span_text(row->setting));
 
-    settings_get_text(key, settings, &value);
-    if (row->is_limit)
-        return strcmp(value.data, "0") == 0;
-    return key->type == SETTINGS_TYPE_BOOL
-               ? strcmp(value.data, row->value) != 0
-               : strtoul(value.data, NULL, 10) < strtoul(row->value, NULL, 10);
+    settings_get_text(settings_find(&cluster_settings_table, span_text(row->setting)), settings,
+                      &value);
+    return setup_values_is_met(row, value.size ? value.data : "");
 }
 
 /* Notes the weak settings whose finding begins with the prefix. */
@@ -34,7 +27,7 @@ static void security_note_settings(struct check_report *report, struct span pref
 
     for (size_t n = 0; (row = setup_values_secure(n)); n++) {
         CLEANUP(strbuf_done) struct strbuf fix = {0};
-        if (!span_has_prefix(span_text(row->check), prefix) || !security_is_weak(row, settings))
+        if (!span_has_prefix(span_text(row->check), prefix) || values_are_met(row, settings))
             continue;
         strbuf_printf(&fix, "presencectl setting set %s %s", row->setting, row->value);
         check_report_note(report, row->check, fix.data, row->risk);
@@ -82,11 +75,8 @@ static void values_check_recommended(struct check_report *report)
 
     cluster_settings_get(&settings, replica_view(report->services->replica));
     for (size_t n = 0; (row = setup_values_recommended(n)); n++) {
-        CLEANUP(strbuf_done) struct strbuf value = {0}, fix = {0};
-        settings_get_text(settings_find(&cluster_settings_table, span_text(row->setting)),
-                          &settings, &value);
-        if (setup_values_is_met(row, value.size ? value.data : "") ||
-            (row->is_for_im && !has_im))
+        CLEANUP(strbuf_done) struct strbuf fix = {0};
+        if (values_are_met(row, &settings) || (row->is_for_im && !has_im))
             continue;
         strbuf_printf(&fix, "presencectl setting set %s %s; setting recommend applies all",
                       row->setting, row->value);

@@ -316,9 +316,10 @@ verbs, _COMMAND_ *--help* a command's options, and *--help-all* every command.
 	external component; its secret is prompted for, or read with --password-stdin. That option also
 	sets *calls.secret*.
 
-*setting recommend* [--dry-run]
+*setting recommend* [--secure] [--dry-run]
 	Apply the recommended values, with which colleagues see each other's presence and names, and
 	print each change. *check recommended* notes the differences, and changes no exit status.
+	With --secure, also apply the settings of *setup --secure*. Longer minimum lengths stay.
 
 *log set* _LEVEL_ | _MODULE_=_LEVEL_
 	Set this node's log level until it restarts.

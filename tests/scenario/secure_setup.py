@@ -201,6 +201,30 @@ def the_manuals_recommended_values_are_noted_and_applied():
 
 
 @case
+def recommend_secure_applies_both_tables_and_keeps_longer_minimums():
+    def values(heading):
+        page = manual.section(f"start/install.md#{heading}")
+        return dict(re.findall(r"^\| `(\S+)` \| `(\S+)` \|", page, re.MULTILINE))
+
+    with contextlib.closing(Server()) as old:
+        def recommend(*options):
+            changes = ctl_json(old, "setting", "recommend", "--secure", *options)["changes"]
+            return sorted((change["name"], change["to"]) for change in changes)
+
+        old.start_blank()
+        old.ctl("cluster", "init", "--domain", DOMAIN)
+        old.ctl("setting", "set", "password.length_min", 12)
+        old.ctl("setting", "set", "password.admin_length_min", 9)
+        wanted = values("Secure values") | values("Recommended values")
+        del wanted["password.length_min"]
+        expect(recommend("--dry-run") == sorted(wanted.items()) == recommend(), wanted)
+        expect(not recommend())
+        expect(old.ctl("setting", "get", "password.length_min").stdout == "12\n")
+        found = ctl_json(old, "check", "passwords", "security", "recommended")["findings"]
+        expect([f["id"] for f in found if f["isNote"]] == ["security.sip"], found)
+
+
+@case
 def https_listeners_send_hsts():
     places = ((ADMIN_PORT, "/"), (ADMIN_PORT, "/v1/users"), (5443, "/chat/"), (5443, "/absent"),
               (8443, "/cucm-uds/version"), (6972, "/absent"))

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* `setting recommend`: gives an existing cluster the recommended values (setup_values.h). */
+/* `setting recommend`: gives an existing cluster the values of setup_values.h. */
 #pragma once
 
 #include "admin/cli/core/cli_command.h"
