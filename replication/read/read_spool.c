@@ -82,15 +82,27 @@ static bool original_has_content(const struct original_search *search, ProtobufC
                 read_spool_body_hash(span_of(own.data, own.len)));
 }
 
+/* Whether a message with the session and number of the spooled one is the same message. */
+static bool original_is_same_stanza(const struct original_search *search,
+                                    const Store__MessageRow *row)
+{
+    const char *origin_id = search->put->origin_id;
+
+    if (!read_node_has_level(search->view, LEVEL_SPOOLED_IDS))
+        return true;
+    const bool is_id_enough =
+        origin_id[0] != '\0' &&
+        (row->is_retracted || !read_node_has_level(search->view, LEVEL_COPY_CONTENT));
+    return strcmp(row->origin_id, origin_id) == 0 &&
+           (is_id_enough || original_has_content(search, row->body));
+}
+
 static bool original_matches(const struct original_search *search, const Store__MessageRow *row)
 {
     const Store__MessagePut *put = search->put;
 
     if (original_bytes_equal(row->session_id, put->spooled->session_id))
-        return row->n == put->spooled->n &&
-               (!read_node_has_level(search->view, LEVEL_SPOOLED_IDS) ||
-                (strcmp(row->origin_id, put->origin_id) == 0 &&
-                 (put->origin_id[0] != '\0' || original_has_content(search, row->body))));
+        return row->n == put->spooled->n && original_is_same_stanza(search, row);
     const size_t bare_size = strcspn(put->from, "/");
     return put->spooled->may_be_resent && put->origin_id[0] != '\0' &&
            strcmp(row->origin_id, put->origin_id) == 0 && strcmp(row->to, put->to) == 0 &&

@@ -29,10 +29,10 @@ uint32_t read_spool_origin_hash(const Store__MessagePut *put);
  */
 uint32_t read_spool_body_hash(struct span body);
 
-/* Searches the sender's stored messages for one that `put` repeats: the same number and ID in
- * the same session or, with may_be_resent, the same ID and content from another session. Looks
- * at up to before_max rows before Spooled.applied_index and after_max rows after it. Returns 1
- * and the log index, 0, or an error. */
+/* Searches the sender's stored messages for one with the ID and content of `put`: under the
+ * same number in the same session or, with may_be_resent, from another session. Looks at up to
+ * before_max rows before Spooled.applied_index and after_max rows after it. Returns 1 and the
+ * log index, 0, or an error. */
 int read_spool_original(const struct statedb_view *view, const Store__MessagePut *put,
                         size_t before_max, size_t after_max, uint64_t *ret_index);
 

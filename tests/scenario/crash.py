@@ -17,9 +17,11 @@ import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
+import occupant
+from archive_query import query, texts
 from cases import case, expect
 from server import DOMAIN, Server
-from wire import CLIENT, SM, SM_NS, Ended, Wire, show
+from wire import CLIENT, SM, SM_NS, Ended, Wire, show, signed_in
 
 seed = int(os.environ.get("PRESENCED_SEED", random.randrange(1 << 32)))
 chance = random.Random(seed)
@@ -267,6 +269,40 @@ def failed_syncs():
         sender.wire.leave()
     print(f"# {len(sender.acknowledged)} messages acknowledged; ended {slowest * 1000:.0f} ms after "
           "the sync at the latest", flush=True)
+
+
+@case
+def a_reused_id_hides_no_new_text():
+    """The client counts its IDs from 1 in each session, and also resends its last messages."""
+    server = Server()
+    servers.append(server)
+    server.start().add_users("alice", "bob")
+    alice = signed_in(server, "alice")
+    room = occupant.create(alice, persistentroom=1)
+    alice.enable()
+
+    def write(wire, *texts):
+        for text in texts:
+            for number, to, kind in ((1, BOB, "chat"), (2, room, "groupchat")):
+                wire.send(f"<message to='{to}' type='{kind}' id='{number}'>"
+                          f"<body>{text}</body></message>")
+
+    write(alice, "first")
+    alice.wait_acknowledged(2)
+    server.kill()
+    server.start()
+    again = Wire(server, is_direct=True)
+    again.login("alice")
+    expect(again.resume(alice.sm_id, alice.received).tag == SM + "failed")
+    again.bind()
+    occupant.entered(again, room, "Owner")
+    again.enable()
+    write(again, "second", "first", "last")
+    again.wait_acknowledged(6)
+
+    bob = signed_in(server, "bob")
+    for archive in (query(bob), query(again, to=room)):
+        expect(texts(archive) == ["first", "second", "last"], texts(archive))
 
 
 @case

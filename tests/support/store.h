@@ -298,6 +298,7 @@ struct store_message {
     char session; /* 0: none */
     uint64_t epoch, n, prev, safe;
     const char *origin_id;
+    const char *body;       /* NULL: a greeting */
     Store__SendMark *early; /* the early copy's send mark, or NULL */
     bool is_queue;
 };
@@ -317,7 +318,7 @@ static inline Store__Result store_message(struct store *s, struct store_message 
     c.from = store_text(s, m.from);
     c.to = store_text(s, m.to);
     c.class_ = m.is_queue ? STORE__MESSAGE_CLASS__QUEUE : STORE__MESSAGE_CLASS__KEEP;
-    c.body = store_bytes("<body>hello</body>");
+    c.body = store_bytes(m.body ? m.body : "<body>hello</body>");
     c.early = &m.early;
     c.n_early = m.early != NULL;
     if (m.origin_id)

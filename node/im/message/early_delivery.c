@@ -13,6 +13,7 @@
 #include "node/im/stream/outbound_queue.h"
 #include "node/im/stream/progress.h"
 #include "node/im/sync/feed.h"
+#include "proto/archive/stored_payload.h"
 #include "replication/read/read.h"
 #include "replication/read/read_identity.h"
 #include "replication/read/read_spool.h"
@@ -30,7 +31,7 @@ struct early_delivery_source {
 struct early_delivery_identity {
     char sender_id[PACKET_SENDER_SIZE];
     uint64_t n;
-    uint64_t id_hash; /* of the ID, or else of the body; n can repeat after a resumption */
+    uint64_t id_hash, body_hash; /* n can repeat after a resumption, and so can an ID */
 };
 
 struct early_delivery_copy {
@@ -44,8 +45,9 @@ struct early_delivery_copy {
 
 static struct early_delivery_identity early_delivery_identity_of(const struct packet *p)
 {
-    struct early_delivery_identity identity = {
-        .n = p->n, .id_hash = p->id.size ? hashmap_hash(p->id) : read_spool_body_hash(p->body)};
+    struct early_delivery_identity identity = {.n = p->n,
+                                               .id_hash = p->id.size ? hashmap_hash(p->id) : 0,
+                                               .body_hash = read_spool_body_hash(p->body)};
     memcpy(identity.sender_id, p->sender_id, PACKET_SENDER_SIZE);
     return identity;
 }
@@ -60,6 +62,23 @@ static struct early_delivery_copy *early_delivery_find(const struct session *s,
 {
     const struct early_delivery_identity identity = early_delivery_identity_of(p);
     return hashmap_find(&s->early.copies, early_delivery_key(&identity));
+}
+
+/* The copy of a stored message whose content a tombstone has replaced meanwhile. */
+static struct early_delivery_copy *early_delivery_find_retracted(const struct session *s,
+                                                                 const struct packet *p)
+{
+    if (!p->id.size || !stored_payload_names_retraction(p->body))
+        return NULL;
+    const uint64_t id_hash = hashmap_hash(p->id);
+    void *value = NULL;
+    for (size_t position = 0; hashmap_next(&s->early.copies, &position, NULL, &value);) {
+        struct early_delivery_copy *copy = value;
+        if (copy->identity.n == p->n && copy->identity.id_hash == id_hash &&
+            memcmp(copy->identity.sender_id, p->sender_id, PACKET_SENDER_SIZE) == 0)
+            return copy;
+    }
+    return NULL;
 }
 
 static uint64_t early_delivery_content(const struct packet *p)
@@ -251,7 +270,10 @@ void early_delivery_confirmed(struct session *s, const struct outbound_queue_ite
 
 bool early_delivery_stored(struct session *s, const struct packet *p)
 {
-    struct early_delivery_copy *copy = p->n ? early_delivery_find(s, p) : NULL;
+    const bool may_have_copy = p->n && hashmap_count(&s->early.copies);
+    struct early_delivery_copy *copy = may_have_copy ? early_delivery_find(s, p) : NULL;
+    if (may_have_copy && !copy)
+        copy = early_delivery_find_retracted(s, p);
     const bool is_confirmed = packet_was_early(p, session_info_id(s)); /* per the log */
     if (!copy && !is_confirmed)
         copy = early_delivery_resent(s, p);

@@ -3,9 +3,10 @@
  * gets an early copy. The message is stored once there is a leader again, and a client that had
  * the copy gets no duplicate.
  *
- * A copy is identified by the sender's session, stanza number n and ID. The spool learns which
- * of its messages were confirmed (spool_backlog.h). Without a spool, the sender learns which
- * sessions were sent the copy under which sequence number, and the stored message records that.
+ * A copy is identified by the sender's session, stanza number n, ID and content. The spool
+ * learns which of its messages were confirmed (spool_backlog.h). Without a spool, the sender
+ * learns which sessions were sent the copy under which sequence number, and the stored message
+ * records that.
  *
  * Threads: the given session's worker. */
 #pragma once

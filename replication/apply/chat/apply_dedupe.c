@@ -15,6 +15,8 @@ enum {
     DEDUPE_ID_MAX = 1024,    /* bytes; longer origin ids are not deduplicated */
     DEDUPE_STEP = 64,        /* archive rows per scan; enough for most users */
     DEDUPE_ORIGINAL_S = 600, /* how long after its copy an original may be committed */
+    /* Without a quorum, a bind can be committed before the refusal that it follows. */
+    DEDUPE_BIND_EARLY_S = 60,
     DEDUPE_SECOND_US = 1000 * 1000,
 };
 
@@ -30,45 +32,93 @@ static uint64_t dedupe_oldest(const struct apply *a)
     return a->stamp_us > kept_us ? a->stamp_us - kept_us : 0;
 }
 
+static uint32_t dedupe_body_hash(ProtobufCBinaryData body)
+{
+    return read_spool_body_hash(span_of(body.data, body.len));
+}
+
+/* What identifies a client's message in a key. Several texts may share one origin id. */
+static struct span dedupe_identity(struct apply *a, const char *origin_id,
+                                   ProtobufCBinaryData body)
+{
+    CLEANUP(strbuf_done) struct strbuf identity = {0};
+
+    if (!apply_has_level(a, LEVEL_COPY_CONTENT))
+        return span_text(origin_id);
+    strbuf_add(&identity, span_of(origin_id, strlen(origin_id) + 1));
+    strbuf_add_u64be(&identity, (uint64_t)dedupe_body_hash(body));
+    return arena_copy(a->arena, strbuf_span(&identity));
+}
+
+static bool dedupe_is_from(const Store__SessionRow *session, ProtobufCBinaryData id)
+{
+    return span_equal(span_of(id.data, id.len),
+                      span_of(session->session_id.data, session->session_id.len));
+}
+
 /* ---- Lookup ------------------------------------------------------------------------------ */
 
-/* The newest row for the message's origin id, or NULL. Leaves its key in a->key. */
-static Store__DedupeRow *dedupe_former(struct apply *a, struct span sender,
-                                       const Store__MessagePut *c, uint64_t oldest_us)
+/* The newest row for a message, or NULL. Leaves its key in a->key. */
+static Store__DedupeRow *dedupe_former(struct apply *a, struct span sender, const char *to,
+                                       struct span identity)
 {
+    const uint64_t oldest_bucket = dedupe_oldest(a) / KEYSPACE_BUCKET_US;
     uint64_t bucket = a->stamp_us / KEYSPACE_BUCKET_US;
 
-    keyspace_origin_id(&a->key, a->group, bucket, sender, span_text(c->to),
-                       span_text(c->origin_id));
+    keyspace_origin_id(&a->key, a->group, bucket, sender, span_text(to), identity);
     for (;; bucket--) {
         keyspace_set_bucket(&a->key, bucket);
         Store__DedupeRow *row = APPLY_GET(a, KEYSPACE_ORIGIN_IDS, store__dedupe_row);
-        if (row || bucket <= oldest_us / KEYSPACE_BUCKET_US)
+        if (row || bucket <= oldest_bucket)
             return row;
     }
 }
 
-/* The row of another session's message with that origin id, or NULL. Looks only after a failed
+/* The same for a row from before level 5, whose key lacks the content. If its message is gone,
+ * the content is unknown, and a duplicate is better than a loss. */
+static Store__DedupeRow *dedupe_former_by_id(struct apply *a, struct span sender,
+                                             const Store__MessagePut *c)
+{
+    Store__DedupeRow *row = dedupe_former(a, sender, c->to, span_text(c->origin_id));
+
+    if (!row)
+        return NULL;
+    const struct span at = arena_copy(a->arena, strbuf_span(&a->key));
+    keyspace_number(&a->key, a->group, row->message);
+    const Store__MessageRow *m = APPLY_GET(a, KEYSPACE_MESSAGES, store__message_row);
+    strbuf_clear(&a->key);
+    strbuf_add(&a->key, at);
+    return m && dedupe_body_hash(m->body) == dedupe_body_hash(c->body) ? row : NULL;
+}
+
+static bool dedupe_has_failed_recently(struct apply *a, struct span user)
+{
+    const uint64_t failed_us = apply_counters(a, user)->resume_failed_us;
+    return failed_us != 0 && failed_us >= dedupe_oldest(a);
+}
+
+/* Whether the session began or resumed late enough to resend the refused one's stanzas. */
+static bool dedupe_follows(const Store__SessionRow *session, const Store__SessionRow *refused)
+{
+    return session->claimed_us + (uint64_t)DEDUPE_BIND_EARLY_S * DEDUPE_SECOND_US >=
+           refused->ended_us;
+}
+
+/* The row of the same message from another session, or NULL. Looks only after a failed
  * resumption, because some clients number their messages from 1 in every session. */
 static Store__DedupeRow *dedupe_of_other(struct apply *a, const Store__SessionRow *session,
                                          const Store__MessagePut *c)
 {
-    const uint64_t oldest_us = dedupe_oldest(a);
-
     if (!session || !dedupe_is_id(c->origin_id))
         return NULL;
-    const uint64_t failed_us = apply_counters(a, span_text(session->user))->resume_failed_us;
-    if (failed_us == 0 || failed_us < oldest_us)
+    const struct span user = span_text(session->user);
+    if (!dedupe_has_failed_recently(a, user))
         return NULL;
-    Store__DedupeRow *row = dedupe_former(a, span_text(session->user), c, oldest_us);
-    const struct span mine = span_of(session->session_id.data, session->session_id.len);
-    return row && !span_equal(mine, span_of(row->session_id.data, row->session_id.len)) ? row
-                                                                                        : NULL;
-}
-
-static uint32_t dedupe_body_hash(const Store__MessagePut *c)
-{
-    return read_spool_body_hash(span_of(c->body.data, c->body.len));
+    Store__DedupeRow *row =
+        dedupe_former(a, user, c->to, dedupe_identity(a, c->origin_id, c->body));
+    if (!row && apply_has_level(a, LEVEL_COPY_CONTENT))
+        row = dedupe_former_by_id(a, user, c);
+    return row && !dedupe_is_from(session, row->session_id) ? row : NULL;
 }
 
 /* Another device may send the same text under the same ID, so only a client that resends
@@ -77,7 +127,7 @@ static bool dedupe_is_original_of(struct apply *a, const Store__DedupeRow *row,
                                   const Store__SessionRow *session, const Store__MessagePut *c)
 {
     return session->is_resumable && session->bind_index < row->bound_before &&
-           row->body_hash == dedupe_body_hash(c) &&
+           row->body_hash == dedupe_body_hash(c->body) &&
            a->stamp_us < apply_counters(a, span_text(session->user))->resume_failed_us +
                              (uint64_t)DEDUPE_ORIGINAL_S * DEDUPE_SECOND_US;
 }
@@ -100,7 +150,8 @@ bool apply_dedupe_is_copy(struct apply *a, const Store__MessagePut *c)
         return true;
     const Store__SessionRow *first =
         apply_session_find(a, span_of(row->session_id.data, row->session_id.len));
-    if (!first || !first->is_resume_failed)
+    if (!first || !first->is_resume_failed ||
+        (apply_has_level(a, LEVEL_COPY_CONTENT) && !dedupe_follows(a->session, first)))
         return false;
 
     /* Reassign the row to this session, in case its resumption fails too. */
@@ -111,24 +162,46 @@ bool apply_dedupe_is_copy(struct apply *a, const Store__MessagePut *c)
     return true;
 }
 
+void apply_dedupe_session_closed(struct apply *a, const Store__SessionRow *closed)
+{
+    const struct span user = span_text(closed->user);
+
+    if (!apply_has_level(a, LEVEL_COPY_CONTENT) || !dedupe_has_failed_recently(a, user))
+        return;
+    Store__SessionRow **rows = NULL;
+    const size_t count = apply_session_list_all(a, user, &rows);
+    for (size_t i = 0; i < count; i++) {
+        Store__SessionRow *refused = rows[i];
+        bool is_over = refused->is_resume_failed && closed->claimed_us >= refused->ended_us &&
+                       closed->bind_index > refused->bind_index;
+        for (size_t k = 0; is_over && k < count; k++)
+            is_over = rows[k]->ended_us || !dedupe_follows(rows[k], refused);
+        if (is_over) {
+            refused->is_resume_failed = false;
+            apply_session_put(a, refused);
+        }
+    }
+}
+
 /* ---- Recording --------------------------------------------------------------------------- */
 
 static void dedupe_put(struct apply *a, const Store__SessionRow *session, uint64_t index,
-                       uint64_t stamp_us, const char *to, const char *origin_id)
+                       uint64_t stamp_us, const char *to, struct span identity)
 {
     Store__DedupeRow row = STORE__DEDUPE_ROW__INIT;
 
     row.message = index;
     row.session_id = session->session_id;
     keyspace_origin_id(&a->key, a->group, stamp_us / KEYSPACE_BUCKET_US,
-                       span_text(session->user), span_text(to), span_text(origin_id));
+                       span_text(session->user), span_text(to), identity);
     apply_put(a, KEYSPACE_ORIGIN_IDS, &row.base);
 }
 
 void apply_dedupe_remember(struct apply *a, const Store__MessagePut *c)
 {
     if (a->session && a->session->is_resumable && dedupe_is_id(c->origin_id))
-        dedupe_put(a, a->session, a->index, a->stamp_us, c->to, c->origin_id);
+        dedupe_put(a, a->session, a->index, a->stamp_us, c->to,
+                   dedupe_identity(a, c->origin_id, c->body));
 }
 
 void apply_dedupe_remember_resent(struct apply *a, const Store__MessagePut *c)
@@ -144,16 +217,16 @@ void apply_dedupe_remember_resent(struct apply *a, const Store__MessagePut *c)
     row.message = a->index;
     row.session_id = c->spooled->session_id;
     row.bound_before = c->spooled->applied_index + 1;
-    row.body_hash = dedupe_body_hash(c);
+    row.body_hash = dedupe_body_hash(c->body);
     keyspace_origin_id(&a->key, a->group, a->stamp_us / KEYSPACE_BUCKET_US, user,
-                       span_text(c->to), span_text(c->origin_id));
+                       span_text(c->to), dedupe_identity(a, c->origin_id, c->body));
     apply_put(a, KEYSPACE_ORIGIN_IDS, &row.base);
 }
 
 bool apply_dedupe_server_has_sent(struct apply *a, const Store__MessagePut *c)
 {
     return dedupe_is_id(c->origin_id) &&
-           dedupe_former(a, apply_default_domain(a), c, dedupe_oldest(a));
+           dedupe_former(a, apply_default_domain(a), c->to, span_text(c->origin_id));
 }
 
 void apply_dedupe_server_sent(struct apply *a, const Store__MessagePut *c)
@@ -162,7 +235,7 @@ void apply_dedupe_server_sent(struct apply *a, const Store__MessagePut *c)
 
     server.user = apply_text(a, apply_default_domain(a));
     if (dedupe_is_id(c->origin_id))
-        dedupe_put(a, &server, a->index, a->stamp_us, c->to, c->origin_id);
+        dedupe_put(a, &server, a->index, a->stamp_us, c->to, span_text(c->origin_id));
 }
 
 /* Records the origin id of an archived message if the session sent it. */
@@ -172,10 +245,23 @@ static void dedupe_remember_sent(struct apply *a, const Store__SessionRow *sessi
     keyspace_number(&a->key, a->group, index);
     const Store__MessageRow *m = APPLY_GET(a, KEYSPACE_MESSAGES, store__message_row);
 
-    if (m && dedupe_is_id(m->origin_id) &&
-        span_equal(span_of(m->session_id.data, m->session_id.len),
-                   span_of(session->session_id.data, session->session_id.len)))
-        dedupe_put(a, session, index, m->stamp_us, m->to, m->origin_id);
+    if (m && dedupe_is_id(m->origin_id) && dedupe_is_from(session, m->session_id))
+        dedupe_put(a, session, index, m->stamp_us, m->to,
+                   dedupe_identity(a, m->origin_id, m->body));
+}
+
+void apply_dedupe_remember_retracted(struct apply *a, const Store__MessageRow *m,
+                                     uint64_t index)
+{
+    /* A room's message has had its row from the start. */
+    if (!apply_has_level(a, LEVEL_COPY_CONTENT) || m->room || m->stamp_us < dedupe_oldest(a) ||
+        m->session_id.len != KEYSPACE_SESSION_SIZE || !dedupe_is_id(m->origin_id))
+        return;
+    const Store__SessionRow *session =
+        apply_session_find(a, span_of(m->session_id.data, m->session_id.len));
+    if (session && session->is_resumable && !session->is_resume_failed)
+        dedupe_put(a, session, index, m->stamp_us, m->to,
+                   dedupe_identity(a, m->origin_id, m->body));
 }
 
 /* Scans the user's archive back to the session's bind, newest first. */
@@ -212,11 +298,10 @@ static uint32_t dedupe_id_hash(const Store__MessagePut *c)
     return crc32c_add(crc32c_add(0, span_text(c->origin_id)), span_text(c->id));
 }
 
-void apply_dedupe_remember_spooled(struct apply *a, Store__SessionRow *session,
-                                   const Store__MessagePut *c)
+/* Before level 5, the session's row lists the IDs. */
+static void dedupe_list_spooled(struct apply *a, Store__SessionRow *session,
+                                const Store__MessagePut *c)
 {
-    if (!session || c->spooled->session_epoch == 0)
-        return;
     const bool has_earlier = session->spooled_n > session->durable_n;
     const size_t count = has_earlier ? session->n_spooled_ids : 0;
 
@@ -231,11 +316,26 @@ void apply_dedupe_remember_spooled(struct apply *a, Store__SessionRow *session,
         session->spooled_ids = ids;
         session->n_spooled_ids = count + 1;
     }
+}
+
+void apply_dedupe_remember_spooled(struct apply *a, Store__SessionRow *session,
+                                   const Store__MessagePut *c)
+{
+    if (!session || c->spooled->session_epoch == 0)
+        return;
+    if (!apply_has_level(a, LEVEL_COPY_CONTENT)) {
+        dedupe_list_spooled(a, session, c);
+    } else {
+        if (session->spooled_n <= session->durable_n)
+            session->n_spooled_ids = 0;
+        dedupe_put(a, session, a->index, a->stamp_us, c->to,
+                   dedupe_identity(a, c->origin_id, c->body));
+    }
     session->spooled_n = MAX(session->spooled_n, c->spooled->n);
     apply_session_put(a, session);
 }
 
-bool apply_dedupe_was_spooled(const struct apply *a, const Store__MessagePut *c)
+bool apply_dedupe_was_spooled(struct apply *a, const Store__MessagePut *c)
 {
     const Store__SessionRow *session = a->session;
 
@@ -245,7 +345,11 @@ bool apply_dedupe_was_spooled(const struct apply *a, const Store__MessagePut *c)
     for (size_t i = 0; i < session->n_spooled_ids; i++)
         if (session->spooled_ids[i] == hash)
             return true;
-    return session->n_spooled_ids == 0;
+    if (!apply_has_level(a, LEVEL_COPY_CONTENT))
+        return session->n_spooled_ids == 0;
+    const Store__DedupeRow *row = dedupe_former(a, span_text(session->user), c->to,
+                                                dedupe_identity(a, c->origin_id, c->body));
+    return row && dedupe_is_from(session, row->session_id);
 }
 
 /* ---- Removal ----------------------------------------------------------------------------- */

@@ -6,6 +6,7 @@
 #include "proto/archive/message_content.h"
 #include "proto/archive/stored_payload.h"
 #include "replication/apply/apply.h"
+#include "replication/apply/chat/apply_dedupe.h"
 #include "replication/apply/chat/apply_history.h"
 #include "replication/apply/chat/apply_prefs.h"
 #include "replication/apply/user/apply_address.h"
@@ -71,6 +72,7 @@ void apply_retraction_replace(struct apply *a, Store__MessageRow *m, uint64_t in
                               struct span tombstone)
 {
     if (!m->is_retracted && apply_has_level(a, LEVEL_RETRACTIONS)) {
+        apply_dedupe_remember_retracted(a, m, index);
         m->is_retracted = true;
         if (retraction_is_held(a, m, index))
             m->original = m->body;

@@ -198,6 +198,35 @@ static void session_row_fail(struct apply *a, Store__SessionRow *row)
     apply_occupant_keep_rooms(a, row);
 }
 
+size_t apply_session_list_all(struct apply *a, struct span user, Store__SessionRow ***ret_rows)
+{
+    keyspace_text(&a->key, a->group, user);
+    const struct apply_list ids = apply_list_prefix(a, KEYSPACE_SESSIONS_OF, SIZE_MAX);
+    Store__SessionRow **rows = arena_zeroed(a->arena, (ids.count + 1) * sizeof(void *));
+    size_t count = 0;
+
+    for (size_t i = 0; i < ids.count; i++) {
+        Store__SessionRow *row =
+            apply_session_find(a, keyspace_tail(ids.rows[i].key, KEYSPACE_SESSION_SIZE));
+        if (row)
+            rows[count++] = row;
+    }
+    *ret_rows = rows;
+    return count;
+}
+
+/* The user's active sessions, in the order of their ids. */
+static size_t session_row_list(struct apply *a, struct span user, Store__SessionRow ***ret_rows)
+{
+    const size_t all_count = apply_session_list_all(a, user, ret_rows);
+    size_t count = 0;
+
+    for (size_t i = 0; i < all_count; i++)
+        if (!(*ret_rows)[i]->ended_us)
+            (*ret_rows)[count++] = (*ret_rows)[i];
+    return count;
+}
+
 void apply_session_end(struct apply *a, const Store__SessionEnd *c)
 {
     Store__SessionRow *row = apply_session_find(a, session_row_bytes(c->session_id));
@@ -225,24 +254,8 @@ void apply_session_end(struct apply *a, const Store__SessionEnd *c)
     if (!has_ended)
         session_row_feed(a, row, STORE__FEED_ROW__KIND__SESSION_ENDED);
     session_row_close(a, row, row->is_resumable && (row->is_resume_failed || !c->has_client_h));
-}
-
-/* The user's active sessions, in the order of their ids. */
-static size_t session_row_list(struct apply *a, struct span user, Store__SessionRow ***ret_rows)
-{
-    keyspace_text(&a->key, a->group, user);
-    const struct apply_list ids = apply_list_prefix(a, KEYSPACE_SESSIONS_OF, SIZE_MAX);
-    Store__SessionRow **rows = arena_zeroed(a->arena, (ids.count + 1) * sizeof(void *));
-    size_t count = 0;
-
-    for (size_t i = 0; i < ids.count; i++) {
-        Store__SessionRow *row =
-            apply_session_find(a, keyspace_tail(ids.rows[i].key, KEYSPACE_SESSION_SIZE));
-        if (row && !row->ended_us)
-            rows[count++] = row;
-    }
-    *ret_rows = rows;
-    return count;
+    if (!has_ended && c->has_client_h && !c->is_resume_failed)
+        apply_dedupe_session_closed(a, row);
 }
 
 size_t apply_session_sent(struct apply *a, struct span user)

@@ -23,6 +23,8 @@ void apply_session_progress(struct apply *a, const Store__Progress *c);
 
 /* The session's row, even if it has ended; NULL if there is none or the id is invalid. */
 Store__SessionRow *apply_session_find(struct apply *a, struct span id);
+/* The user's sessions, also the ended ones, in the order of their ids. Returns their number. */
+size_t apply_session_list_all(struct apply *a, struct span user, Store__SessionRow ***ret_rows);
 void apply_session_put(struct apply *a, const Store__SessionRow *row);
 /* The full JID of the requesting session. */
 char *apply_session_address(struct apply *a);

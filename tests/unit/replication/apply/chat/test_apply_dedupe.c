@@ -161,6 +161,153 @@ static void a_failed_resume_records_only_the_newest_ids(void **state)
     store_close(&s);
 }
 
+/* ---- Content ----------------------------------------------------------------------------- */
+
+#define FIRST   "<body>first</body>"
+#define SECOND  "<body>second</body>"
+#define DELAY   "<delay xmlns='urn:xmpp:delay' stamp='2026-01-01T00:00:00Z'/>"
+#define RETRACT "<retract xmlns='urn:xmpp:message-retract:1' id='1'/>"
+
+struct text {
+    char session;
+    uint64_t n;
+    const char *body;
+    const char *id; /* NULL: "1" */
+    bool is_queue;
+};
+
+static int send_text(struct store *s, struct text t)
+{
+    return (int)store_message(s, (struct store_message){.from = STORE_ALICE "/a",
+                                                        .to = STORE_BOB,
+                                                        .session = t.session,
+                                                        .n = t.n,
+                                                        .prev = t.n - 1,
+                                                        .origin_id = t.id ? t.id : "1",
+                                                        .body = t.body,
+                                                        .is_queue = t.is_queue})
+        .outcome;
+}
+
+/* Opens a store at the current level, in which alice has the session 'a'. */
+static void open_current(struct store *s)
+{
+    store_populate(s);
+    assert_int_equal(store_upgrade(s).outcome, DONE);
+    (void)store_bind(s, 'a', STORE_ALICE, "a", true);
+}
+
+/* The resumption of 'a' is refused, and the client binds 'A'. */
+static void refuse_and_bind(struct store *s)
+{
+    assert_int_equal(store_end(s, 'a', 1, 0, true).outcome, DONE);
+    (void)store_bind(s, 'A', STORE_ALICE, "a", true);
+}
+
+static void a_new_text_under_a_reused_id_is_stored(void **state)
+{
+    (void)state;
+    for (int is_queue = 0; is_queue < 2; is_queue++) {
+        struct store s;
+        open_current(&s);
+        assert_int_equal(send_text(&s, (struct text){'a', 1, FIRST, NULL, is_queue}), DONE);
+        refuse_and_bind(&s);
+        assert_int_equal(send_text(&s, (struct text){'A', 1, SECOND, NULL, is_queue}), DONE);
+        assert_int_equal(send_text(&s, (struct text){'A', 2, FIRST DELAY, NULL, is_queue}),
+                         DUPLICATE);
+        store_close(&s);
+    }
+}
+
+static void each_text_under_one_id_is_recognized(void **state)
+{
+    (void)state;
+    struct store s;
+    open_current(&s);
+    assert_int_equal(send_text(&s, (struct text){'a', 1, .body = FIRST}), DONE);
+    assert_int_equal(send_text(&s, (struct text){'a', 2, .body = SECOND}), DONE);
+    refuse_and_bind(&s);
+    assert_int_equal(send_text(&s, (struct text){'A', 1, .body = FIRST}), DUPLICATE);
+    assert_int_equal(send_text(&s, (struct text){'A', 2, .body = SECOND}), DUPLICATE);
+    store_close(&s);
+}
+
+static void a_resent_message_does_not_undo_its_retraction(void **state)
+{
+    (void)state;
+    struct store s;
+    open_current(&s);
+    assert_int_equal(send_text(&s, (struct text){'a', 1, .body = FIRST}), DONE);
+    assert_int_equal(send_text(&s, (struct text){'a', 2, .body = RETRACT, .id = "2"}), DONE);
+    refuse_and_bind(&s);
+    assert_int_equal(send_text(&s, (struct text){'A', 1, .body = FIRST}), DUPLICATE);
+    assert_int_equal(send_text(&s, (struct text){'A', 2, .body = RETRACT, .id = "2"}),
+                     DUPLICATE);
+    store_close(&s);
+}
+
+static void a_device_that_was_already_online_does_not_resend(void **state)
+{
+    (void)state;
+    struct store s;
+    open_current(&s);
+    (void)store_bind(&s, 'o', STORE_ALICE, "other", true);
+    s.stamp_us += 120ULL * STORE_SECOND_US;
+    assert_int_equal(send_text(&s, (struct text){'a', 1, .body = FIRST}), DONE);
+    refuse_and_bind(&s);
+    assert_int_equal(send_text(&s, (struct text){'o', 1, .body = FIRST}), DONE);
+    assert_int_equal(send_text(&s, (struct text){'A', 1, .body = FIRST}), DUPLICATE);
+    store_close(&s);
+}
+
+/* A script sends the same text under the same ID in each run. */
+static void resending_ends_when_the_next_session_is_closed(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *name;
+        int h; /* of the next session's end; -1: its connection was lost */
+        bool has_other;
+        int outcome;
+    } cases[] = {
+        {"closed", 0, false, DONE},
+        {"lost", -1, false, DUPLICATE},
+        {"closed, but another session may resend", 0, true, DUPLICATE},
+    };
+    for (size_t i = 0; i < COUNT_OF(cases); i++) {
+        struct store s;
+        open_current(&s);
+        assert_int_equal(send_text(&s, (struct text){'a', 1, .body = FIRST}), DONE);
+        refuse_and_bind(&s);
+        if (cases[i].has_other)
+            (void)store_bind(&s, 'x', STORE_ALICE, "x", true);
+        assert_int_equal(store_end(&s, 'A', 1, cases[i].h, false).outcome, DONE);
+        if (!cases[i].has_other)
+            (void)store_bind(&s, 'x', STORE_ALICE, "x", true);
+        if (send_text(&s, (struct text){'x', 1, .body = FIRST}) != cases[i].outcome)
+            fail_msg("%s", cases[i].name);
+        store_close(&s);
+    }
+}
+
+/* Until every node has level 5, all of them must apply the former rule. */
+static void a_refusal_just_before_the_upgrade_counts(void **state)
+{
+    (void)state;
+    struct store s;
+    store_populate(&s);
+    (void)store_bind(&s, 'a', STORE_ALICE, "a", true);
+    assert_int_equal(send_text(&s, (struct text){'a', 1, .body = FIRST}), DONE);
+    assert_int_equal(send_text(&s, (struct text){'a', 2, .body = FIRST, .id = "2"}), DONE);
+    refuse_and_bind(&s);
+    assert_int_equal(send_text(&s, (struct text){'A', 1, .body = SECOND, .id = "2"}),
+                     DUPLICATE);
+    assert_int_equal(store_upgrade(&s).outcome, DONE);
+    assert_int_equal(send_text(&s, (struct text){'A', 2, .body = SECOND}), DONE);
+    assert_int_equal(send_text(&s, (struct text){'A', 3, .body = FIRST}), DUPLICATE);
+    store_close(&s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -168,6 +315,12 @@ int main(void)
         cmocka_unit_test(other_sessions_of_the_user_are_unaffected),
         cmocka_unit_test(two_failures_in_a_row),
         cmocka_unit_test(a_failed_resume_records_only_the_newest_ids),
+        cmocka_unit_test(a_new_text_under_a_reused_id_is_stored),
+        cmocka_unit_test(each_text_under_one_id_is_recognized),
+        cmocka_unit_test(a_resent_message_does_not_undo_its_retraction),
+        cmocka_unit_test(a_device_that_was_already_online_does_not_resend),
+        cmocka_unit_test(resending_ends_when_the_next_session_is_closed),
+        cmocka_unit_test(a_refusal_just_before_the_upgrade_counts),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -328,11 +328,41 @@ static void a_transient_message_is_recognized_among_stored_ones(void **state)
     assert_int_equal(put_resumed(s, 1, "transient"), DUPLICATE);
 }
 
-static void no_resent_message_passes_after_too_many_spooled_ones(void **state)
+static void new_and_resent_messages_differ_after_many_spooled_ones(void **state)
 {
     struct store *s = *state;
     spool_and_resume(s, APPLY_DEDUPE_SPOOLED_MAX + 2);
-    assert_int_equal(put_resumed(s, 1, "unknown"), DUPLICATE);
+    assert_int_equal(put_resumed(s, 1, "unknown"), DONE);
+    assert_int_equal(put_resumed(s, 2, "id"), DUPLICATE);
+}
+
+static Store__Result__Outcome put_other_text(struct store *s, uint64_t n)
+{
+    return store_message(s, (struct store_message){.from = STORE_ALICE "/a",
+                                                   .to = STORE_BOB,
+                                                   .session = 'a',
+                                                   .epoch = 2,
+                                                   .n = n,
+                                                   .prev = n - 1,
+                                                   .origin_id = "id",
+                                                   .body = "<body>another</body>"})
+        .outcome;
+}
+
+static void a_new_text_may_take_the_number_and_id_of_a_spooled_message(void **state)
+{
+    struct store *s = *state;
+    spool_and_resume(s, 1);
+    assert_int_equal(put_other_text(s, 1), DONE);
+}
+
+static void a_spooled_message_is_stored_beside_a_new_text_with_its_id(void **state)
+{
+    struct store *s = *state;
+    const Store__Spooled spooled = {.sequence = 1, .session_epoch = 1};
+    spool_and_resume(s, 0);
+    assert_int_equal(put_other_text(s, 1), DONE);
+    assert_int_equal(put_spooled(s, 'a', STORE_BOB, spooled).outcome, DONE);
 }
 
 static void a_resent_message_is_spooled_by_the_new_node(void **state)
@@ -448,7 +478,9 @@ int main(void)
         CASE(a_spooled_message_is_stored_beside_a_new_one_with_its_number),
         CASE(spooled_messages_without_an_id_differ_by_their_body),
         CASE(a_transient_message_is_recognized_among_stored_ones),
-        CASE(no_resent_message_passes_after_too_many_spooled_ones),
+        CASE(new_and_resent_messages_differ_after_many_spooled_ones),
+        CASE(a_new_text_may_take_the_number_and_id_of_a_spooled_message),
+        CASE(a_spooled_message_is_stored_beside_a_new_text_with_its_id),
         CASE(a_resent_message_is_spooled_by_the_new_node),
         CASE(a_query_by_date_uses_the_time_of_acceptance),
         CASE(a_refusal_is_returned_to_the_sender),
