@@ -228,6 +228,9 @@ int worker_set_open(struct worker_set *workers, const char *domain, struct strbu
     const struct im_config im = {
         .replica = workers->config.replica,
         .spool = workers->spool,
+#if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
+        .checks_invariants = true,
+#endif
         .domain = workers->domain,
         .node_id = status.node_id,
         .node_epoch =
@@ -239,7 +242,8 @@ int worker_set_open(struct worker_set *workers, const char *domain, struct strbu
         .load_settings = worker_set_load_settings,
         .nodes_changed = worker_set_nodes_changed,
         .post = workers->config.cluster ? worker_set_post : NULL,
-        .arg = workers};
+        .arg = workers
+    };
     const struct node_config_listener *web = &workers->config.node->listeners.web;
     if (!web->is_enabled)
         web = &workers->config.node->listeners.public_web;

@@ -192,6 +192,7 @@ static inline void imworld_open_im(struct imworld *w)
         assert_int_equal(loop_new("worker", 65536, &w->loops[i]), 0);
     const struct im_config config = {.replica = w->replica,
                                      .domain = IMWORLD_DOMAIN,
+                                     .checks_invariants = true,
                                      .node_id = w->node_id ? w->node_id : 1,
                                      .node_epoch = status.epoch,
                                      .loops = w->loops,

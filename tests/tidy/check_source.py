@@ -371,7 +371,8 @@ def missing_proofs(page, text):
 
 def check_promised():
     """docs/reference/protocol: tests that are named exist; listed features are offered."""
-    for page in sorted((ROOT / "docs/reference/protocol").glob("*.md")):
+    for page in sorted([*(ROOT / "docs/reference/protocol").glob("*.md"),
+                        *ROOT.glob("docs/internals/delivery-mechanisms.md")]):
         yield from missing_proofs(page, page.read_text())
     page = ROOT / "docs/reference/protocol/compliance-suites.md"
     rows = [[cell.strip() for cell in line.strip("|").split("|")]

@@ -32,7 +32,8 @@ struct im_config {
     struct spool *spool;     /* borrowed; NULL: messages wait in memory without a quorum */
     const char *domain;      /* the default domain */
     uint64_t node_id, node_epoch;
-    bool is_epoch_assumed; /* the node started without a quorum, so the log has no epoch yet */
+    bool is_epoch_assumed;  /* the node started without a quorum, so the log has no epoch yet */
+    bool checks_invariants; /* session_check.h */
     struct loop *const *loops; /* one per worker; borrowed until im_lifecycle_free() */
     unsigned worker_count;
     struct loop *replication_loop; /* for load_probe.h; may be NULL */

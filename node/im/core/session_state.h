@@ -42,7 +42,7 @@ struct session {
 
     /* Input from the client. */
     struct inbound_seq inbound;
-    TAILQ_HEAD(, pending_op) ops; /* pending operations, ordered by n */
+    TAILQ_HEAD(, pending_op) ops; /* in the order of their creation, which is not always n's */
     struct order_barrier_log barrier_log;
     uint64_t safe_reported;
     uint64_t safe_local;     /* acknowledged without a quorum (degraded_send.h) */

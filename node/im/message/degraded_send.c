@@ -221,7 +221,7 @@ static bool degraded_send_must_divert(const struct pending_op *op, bool is_spool
 {
     const struct im_worker *w = op->session->worker;
 
-    if (op->is_withdrawn || (!op->packet && !op->command) || pending_op_room(op))
+    if (op->is_withdrawn || !pending_op_is_durable(op) || pending_op_room(op))
         return false;
     if (degraded_send_is_spoolable(op))
         return is_spool_required && (w->degraded.is_on || !degraded_send_is_in_flight(op));

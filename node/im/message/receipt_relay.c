@@ -112,10 +112,11 @@ bool receipt_relay_fall_back(struct session *s)
 {
     bool has_any = false;
     TAILQ_EACH (op, &s->ops, entry) {
-        if (!op->receipt)
+        if (op->kind != PENDING_OP_RECEIPT)
             continue;
         const struct actor_msg *msg = op->receipt;
         wheel_cancel(loop_wheel(s->worker->loop), &op->confirming);
+        op->kind = PENDING_OP_MESSAGE;
         op->packet = packet_ref(msg->packet);
         memcpy(op->packet->sender_id, s->live.id, PACKET_SENDER_SIZE);
         op->packet->n = op->n;
@@ -131,9 +132,9 @@ bool receipt_relay_fall_back(struct session *s)
 void receipt_relay_yield(struct session *s)
 {
     const struct pending_op *op = TAILQ_FIRST(&s->ops);
-    while (op && !op->receipt)
+    while (op && op->kind != PENDING_OP_RECEIPT)
         op = TAILQ_NEXT(op, entry);
-    while (op && !s->is_ending && !op->packet && !op->command)
+    while (op && !s->is_ending && !pending_op_is_durable(op))
         op = TAILQ_NEXT(op, entry);
     if (op)
         (void)receipt_relay_fall_back(s);
@@ -156,7 +157,7 @@ static bool receipt_relay_is_possible(const struct session *s, const struct pack
         span_equal(to, s->live.bare))
         return false;
     TAILQ_EACH (op, &s->ops, entry)
-        if (!op->receipt && span_equal(op->target, to))
+        if (op->kind != PENDING_OP_RECEIPT && span_equal(op->target, to))
             return false;
     return true;
 }
@@ -186,7 +187,7 @@ bool receipt_relay_send(struct session *s, uint64_t n, struct packet *p)
         actor_msg_free(msg);
         return false;
     }
-    struct pending_op *op = pending_op_new(s, n);
+    struct pending_op *op = pending_op_new(s, PENDING_OP_RECEIPT, n);
     op->receipt = receipt_relay_msg(s, n, p, applied);
     op->target = im_bare(op->receipt->packet->to);
     op->confirming = (struct wheel_timer){.expired = receipt_relay_give_up, .arg = s};
@@ -218,8 +219,8 @@ static void receipt_relay_complete(struct session *s, struct pending_op *op)
 static struct pending_op *receipt_relay_next_confirmed(const struct session *s)
 {
     struct pending_op *op = TAILQ_FIRST(&s->ops);
-    while (op &&
-           !(op->receipt && op->is_confirmed && pending_op_barrier(s, op->target, op->n) == 0))
+    while (op && !(op->kind == PENDING_OP_RECEIPT && op->is_confirmed &&
+                   pending_op_barrier(s, op->target, op->n) == 0))
         op = TAILQ_NEXT(op, entry);
     return op;
 }
@@ -231,8 +232,8 @@ static void receipt_relay_answered(struct im_worker *w,
         hashmap_find(&w->sessions, span_of(origin->session_id, SESSION_ID_SIZE));
     struct pending_op *op = s ? TAILQ_FIRST(&s->ops) : NULL;
 
-    while (op &&
-           !(op->receipt && op->n == origin->n && op->receipt->origin.epoch == origin->epoch))
+    while (op && !(op->kind == PENDING_OP_RECEIPT && op->n == origin->n &&
+                   op->receipt->origin.epoch == origin->epoch))
         op = TAILQ_NEXT(op, entry);
     if (!op)
         return;

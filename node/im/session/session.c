@@ -417,7 +417,7 @@ size_t session_unfinished(const struct session *s, size_t most)
     size_t count = 0;
     for (const struct pending_op *op = TAILQ_FIRST(&s->ops); op && count < most;
          op = TAILQ_NEXT(op, entry))
-        count += op->packet || (op->command && !pending_op_room(op));
+        count += pending_op_is_durable(op) && !pending_op_room(op);
     return count;
 }
 

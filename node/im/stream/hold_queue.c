@@ -19,14 +19,14 @@
 static struct pending_op *hold_queue_find_sent(const struct session *s, uint64_t n)
 {
     struct pending_op *op = TAILQ_FIRST(&s->ops);
-    while (op && !(op->is_telling && (n == 0 || op->n == n)))
+    while (op && !(op->kind == PENDING_OP_MIRROR && (n == 0 || op->n == n)))
         op = TAILQ_NEXT(op, entry);
     return op;
 }
 
 void hold_queue_expect(struct session *s, uint64_t n)
 {
-    pending_op_new(s, n)->is_telling = true;
+    (void)pending_op_new(s, PENDING_OP_MIRROR, n);
 }
 
 bool hold_queue_sent_later(struct session *s, uint64_t n)
@@ -60,7 +60,7 @@ void hold_queue_stop_sending(struct session *s)
 bool hold_queue_has_held(const struct session *s, uint64_t n)
 {
     TAILQ_EACH (op, &s->ops, entry)
-        if (op->n <= n && !op->is_telling)
+        if (op->n <= n && op->kind != PENDING_OP_MIRROR)
             return true;
     return false;
 }
@@ -126,7 +126,7 @@ void hold_queue_put(struct session *s, uint64_t n, struct actor_msg *msg)
         hold_queue_post(s, msg);
         return;
     }
-    struct pending_op *op = pending_op_new(s, n);
+    struct pending_op *op = pending_op_new(s, PENDING_OP_HELD, n);
     op->msg = msg;
     op->behind = behind;
     op->target = bare;
@@ -258,15 +258,15 @@ bool hold_queue_holds(struct pending_op *op)
 {
     const struct session *s = op->session;
     bool is_behind_one = false;
-    if (!op->packet)
+    if (op->kind != PENDING_OP_MESSAGE)
         return false;
     for (const struct pending_op *at = TAILQ_FIRST(&s->ops); at != op;
          at = TAILQ_NEXT(at, entry)) {
         const bool is_to_same = span_equal(at->target, op->target);
-        if (is_to_same &&
-            (at->msg || (pending_op_is_transient(at) && !pending_op_is_transient(op))))
+        if (is_to_same && (at->kind == PENDING_OP_HELD ||
+                           (pending_op_is_transient(at) && !pending_op_is_transient(op))))
             return true;
-        is_behind_one = is_behind_one || (is_to_same && at->packet);
+        is_behind_one = is_behind_one || (is_to_same && at->kind == PENDING_OP_MESSAGE);
     }
     if (is_behind_one) /* the earlier message has already passed the barrier */
         return false;
@@ -279,7 +279,7 @@ bool hold_queue_holds(struct pending_op *op)
 static struct pending_op *hold_queue_behind(const struct session *s, uint64_t n)
 {
     struct pending_op *op = TAILQ_FIRST(&s->ops);
-    while (op && !(op->msg && op->behind == n))
+    while (op && !(op->kind == PENDING_OP_HELD && op->behind == n))
         op = TAILQ_NEXT(op, entry);
     return op;
 }
@@ -306,8 +306,8 @@ void hold_queue_release(struct session *s, uint64_t n)
 static struct pending_op *hold_queue_outdated(const struct session *s, struct span bare)
 {
     struct pending_op *op = TAILQ_FIRST(&s->ops);
-    while (op && !(op->msg && op->msg->kind == ACTOR_MSG_PRESENCE && !op->msg->is_directed &&
-                   span_equal(op->target, bare)))
+    while (op && !(op->kind == PENDING_OP_HELD && op->msg->kind == ACTOR_MSG_PRESENCE &&
+                   !op->msg->is_directed && span_equal(op->target, bare)))
         op = TAILQ_NEXT(op, entry);
     return op;
 }

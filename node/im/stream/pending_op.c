@@ -13,9 +13,10 @@
 #include "node/im/core/session_state.h"
 #include "replication/replica.h"
 
-struct pending_op *pending_op_new(struct session *s, uint64_t n)
+struct pending_op *pending_op_new(struct session *s, enum pending_op_kind kind, uint64_t n)
 {
     struct pending_op *op = mem_zeroed(1, sizeof(*op));
+    op->kind = kind;
     op->session = s;
     op->worker = s->worker;
     op->n = n;
@@ -32,7 +33,7 @@ void pending_op_free(struct session *s, struct pending_op *op)
     wheel_cancel(loop_wheel(op->worker->loop), &op->reserving);
     wheel_cancel(loop_wheel(op->worker->loop), &op->confirming);
     wheel_cancel(loop_wheel(op->worker->loop), &op->overdue);
-    op->worker->uncommitted_count -= op->packet != NULL;
+    op->worker->uncommitted_count -= op->kind == PENDING_OP_MESSAGE;
     const Store__Result *result = op->is_proposed ? NULL : op->proposal.result;
     if (op->command && s->frontend && s->frontend->change_finished)
         s->frontend->change_finished(s->arg, result ? result->index : 0);
@@ -85,15 +86,15 @@ const char *pending_op_room(const struct pending_op *op)
 
 bool pending_op_waits(const struct pending_op *op)
 {
-    return op->packet || pending_op_room(op);
+    return op->kind == PENDING_OP_MESSAGE || pending_op_room(op);
 }
 
 uint64_t pending_op_barrier(const struct session *s, struct span bare, uint64_t before)
 {
     uint64_t n = 0;
     TAILQ_EACH (at, &s->ops, entry)
-        if ((at->packet || at->receipt) && span_equal(bare, at->target) &&
-            (before == 0 || at->n < before))
+        if ((at->kind == PENDING_OP_MESSAGE || at->kind == PENDING_OP_RECEIPT) &&
+            span_equal(bare, at->target) && (before == 0 || at->n < before))
             n = at->n;
     return n;
 }
@@ -101,7 +102,7 @@ uint64_t pending_op_barrier(const struct session *s, struct span bare, uint64_t 
 uint64_t pending_op_newest_message(const struct session *s)
 {
     const struct pending_op *at = TAILQ_TAIL(&s->ops, entry);
-    while (at && !at->packet)
+    while (at && at->kind != PENDING_OP_MESSAGE)
         at = TAILQ_BEFORE(&s->ops, at, entry);
     return at ? at->n : 0;
 }

@@ -1,11 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Pending operation for a client's stanza. There are four kinds:
- * - a persistent message or durable change that awaits its result from the log; also a
- *   transient message that is delivered once the compliance record has it;
- * - a transient stanza held behind an uncommitted message to the same JID;
- * - a relayed receipt that awaits its confirmation, or else becomes a persistent message;
- * - an in-memory change that is being sent to another node.
- * A stanza takes effect when it has no operations left.
+/* Pending operation for a client's stanza. A stanza takes effect when it has no operations
+ * left.
  *
  * Internal to session_input.c, hold_queue.c, receipt_relay.c and degraded_send.c.
  * Threads: the user's worker. */
@@ -31,9 +26,21 @@ struct presence;
 
 enum { PENDING_OP_MARKS_MAX = 4 }; /* further recipient sessions may see a message twice */
 
+enum pending_op_kind {
+    /* `packet` awaits its result from the log or the spool. So does a transient message, which
+     * is delivered once the compliance record has it. */
+    PENDING_OP_MESSAGE,
+    PENDING_OP_COMMAND, /* `command`, any other durable stanza, awaits its result */
+    PENDING_OP_HELD,    /* `msg` is held behind an uncommitted message to the same JID */
+    PENDING_OP_RECEIPT, /* the relayed `receipt` awaits its confirmation, or becomes a MESSAGE
+                         */
+    PENDING_OP_MIRROR,  /* a change in memory is being sent to another node */
+};
+
 struct pending_op {
+    enum pending_op_kind kind;
     struct proposal proposal;
-    uint32_t cost; /* for scheduler_hold(); 0 for interactive work */ /* for a command */
+    uint32_t cost;                 /* for scheduler_hold(); 0 for interactive work */
     TAILQ_ENTRY(pending_op) entry; /* in the session's list, in arrival order */
     struct session *session;       /* NULL: the operation was freed while in flight */
     struct im_worker *worker;
@@ -53,7 +60,6 @@ struct pending_op {
     bool is_withdrawn; /* from the log's path (degraded_send.h); its answer is ignored */
     bool is_set_aside; /* set_aside.h */
     bool is_spooling;  /* the spool is writing it */
-    bool is_telling;   /* being sent to another node */
     bool is_early_taken;
     bool is_recorded;  /* a transient message that may be delivered now */
     uint64_t early_ms; /* when the next early copy is due */
@@ -70,14 +76,20 @@ struct pending_op {
 };
 
 /* Creates an operation at the end of the session's list. */
-struct pending_op *pending_op_new(struct session *s, uint64_t n);
+struct pending_op *pending_op_new(struct session *s, enum pending_op_kind kind, uint64_t n);
 /* For an operation in flight, the proposal stays until pending_op_free_answered(). */
 void pending_op_free(struct session *s, struct pending_op *op);
 void pending_op_free_answered(struct pending_op *op);
 
+/* Whether it goes to the log or the spool. */
+static inline bool pending_op_is_durable(const struct pending_op *op)
+{
+    return op->kind == PENDING_OP_MESSAGE || op->kind == PENDING_OP_COMMAND;
+}
+
 static inline bool pending_op_is_transient(const struct pending_op *op)
 {
-    return op->packet && op->packet->class == PACKET_TRANSIENT;
+    return op->kind == PENDING_OP_MESSAGE && op->packet->class == PACKET_TRANSIENT;
 }
 
 /* Adds a mark for its MessagePut. It replaces a reservation of the same session. */

@@ -16,6 +16,7 @@
 #include "node/im/message/receipt_relay.h"
 #include "node/im/remote/remote_presence.h"
 #include "node/im/session/resumption.h"
+#include "node/im/session/session_check.h"
 #include "node/im/session/session_teardown.h"
 #include "node/im/stream/hold_queue.h"
 #include "node/im/stream/pending_op.h"
@@ -73,7 +74,7 @@ static void session_input_trace(const struct session *s, const struct packet *p,
 static void session_input_refuse_unlogged(struct session *s, uint64_t n, struct packet *p,
                                           const char *reason)
 {
-    struct pending_op op = {.session = s, .n = n, .packet = p};
+    struct pending_op op = {.kind = PENDING_OP_MESSAGE, .session = s, .n = n, .packet = p};
     inbound_seq_wait(&s->inbound, n, &op);
     pending_op_will_refuse(&op);
     inbound_seq_refused(&s->inbound, n);
@@ -118,7 +119,7 @@ void session_input_packet(struct session *s, uint64_t n, struct packet *p)
         memcpy(p->sender_id, s->live.id, PACKET_SENDER_SIZE);
         p->n = n;
     }
-    struct pending_op *op = pending_op_new(s, n);
+    struct pending_op *op = pending_op_new(s, PENDING_OP_MESSAGE, n);
     op->packet = packet_ref(p);
     s->worker->uncommitted_count++;
     op->target = im_bare(p->to);
@@ -141,7 +142,7 @@ static void session_input_bounce(struct session *s, struct packet *p, const char
 void session_input_refuse(struct pending_op *op, int rc)
 {
     struct session *s = op->session;
-    if (op->packet) {
+    if (op->kind == PENDING_OP_MESSAGE) {
         hold_queue_unreserve(op);
         if (op->packet->kind != PACKET_ERROR)
             session_output_refusal(s, op->packet, "resource-constraint", op->n);
@@ -163,7 +164,7 @@ void session_input_settle(struct pending_op *op)
 {
     struct session *s = op->session;
     const uint64_t n = op->n;
-    const bool is_message = op->packet != NULL;
+    const bool is_message = op->kind == PENDING_OP_MESSAGE;
     struct actor_msg *recorded = op->is_recorded ? actor_msg_of_packet(op->packet) : NULL;
     pending_op_free(s, op);
     if (recorded)
@@ -392,7 +393,7 @@ static int session_input_propose(struct pending_op *op,
     origin.n = numbers->n;
     origin.prev = numbers->prev;
     origin.safe = op->safe = numbers->safe;
-    if (op->packet) {
+    if (op->kind == PENDING_OP_MESSAGE) {
         session_input_fill_message(op, &origin);
     } else {
         Store__Origin **place = pending_op_origin(op->command);
@@ -484,7 +485,7 @@ void session_input_continue(struct session *s)
 void session_input_command(struct session *s, uint64_t n, Store__Command *command,
                            struct span ticket, session_done_fn done)
 {
-    struct pending_op *op = pending_op_new(s, n);
+    struct pending_op *op = pending_op_new(s, PENDING_OP_COMMAND, n);
     op->command = command;
     op->done = done;
     if (ticket.size)
@@ -509,7 +510,7 @@ void session_input_subscription(struct session *s, uint64_t n, struct presence *
         session_input_moved(s);
         return;
     }
-    struct pending_op *op = pending_op_new(s, n);
+    struct pending_op *op = pending_op_new(s, PENDING_OP_COMMAND, n);
     op->command = im_command_subscribe(s->worker, s->live.bare, p);
     op->presence = presence_ref(p);
     inbound_seq_wait(&s->inbound, n, op);
@@ -543,7 +544,7 @@ static struct pending_op *session_input_droppable(const struct session *s)
 {
     struct pending_op *op = TAILQ_FIRST(&s->ops);
     while (op && (op->is_proposed || op->is_spooling ||
-                  (op->msg && session_input_is_proposed(s, op->behind))))
+                  (op->kind == PENDING_OP_HELD && session_input_is_proposed(s, op->behind))))
         op = TAILQ_NEXT(op, entry);
     return op;
 }
@@ -582,6 +583,8 @@ void session_input_moved(struct session *s)
     if (degraded_send_is_acknowledged(s))
         s->safe_local = inbound_seq_safe_past(&s->inbound, s->safe_local);
     s->live.local_n = MAX(s->live.local_n, s->safe_local);
+    if (s->worker->im->config.checks_invariants)
+        session_check(s);
     progress_safe_moved(s);
     const uint64_t safe = session_info_safe(s);
     if (s->frontend && s->outbound.has_acks && safe != s->safe_reported) {

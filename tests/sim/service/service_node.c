@@ -175,6 +175,7 @@ static void node_open_im(struct service_node *n)
     const struct replicator_shared *shared = sim_node_shared(n->node);
     const struct im_config config = {.replica = n->replica,
                                      .domain = SERVICE_DOMAIN,
+                                     .checks_invariants = true,
                                      .node_id = n->number + 1,
                                      .node_epoch = atomic_cell_get(&shared->epoch),
                                      .loops = n->loops,
