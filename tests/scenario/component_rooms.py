@@ -14,7 +14,7 @@ from cases import case, expect, wait_for
 from clusterwork import close, cluster, online, resume
 from component_wire import GATEWAY, SECRET, component, configured
 from provisioning import ctl_json, web_session
-from released import PREVIOUS, released_build
+from released import RELEASE_0_4_0, released_build
 from server import DOMAIN, Server
 from wire import SM, show, signed_in
 
@@ -131,14 +131,14 @@ def unread_messages_outlast_its_connection():
 def unread_messages_outlast_an_upgrade() -> None:
     """Command level 3 has other rows for messages and subscription stanzas."""
     with contextlib.closing(Server()) as node:
-        new, node.build = node.build, released_build(PREVIOUS)
+        new, node.build = node.build, released_build(RELEASE_0_4_0)
         node.start().stop()
         node.build = new
         node.write_config("defer_upgrade: true\n")
         node.start().add_users("alice")
         node.ctl("setting", "set", f"component.{GATEWAY}", "--password-stdin", stdin=SECRET + "\n")
         node.ctl("setting", "set", "xmpp.component_ping", "true")
-        for level, wanted in ((3, ["0"]), (4, ["0", "1"]), (4, ["2"])):
+        for level, wanted in ((3, ["0"]), (5, ["0", "1"]), (5, ["2"])):
             expect(ctl_json(node, "cluster", "status")["commandLevel"] == level)
             gateway, alice = component(node), signed_in(node, "alice")
             contact = f"c{wanted[-1]}@{GATEWAY}"
@@ -148,7 +148,7 @@ def unread_messages_outlast_an_upgrade() -> None:
             alice.message(BOT, wanted[-1])
             got = gateway.until("'subscribed'", f"<body>{wanted[-1]}<")
             expect(re.findall("<body>(.)", got) == wanted, got)
-            for _ in range(3 if level == 4 else 0):  # commits, of which the first confirms all
+            for _ in range(3 if level > 3 else 0):  # commits, of which the first confirms all
                 node.ctl("setting", "set", "xmpp.component_ping", "false")
             alice.leave()
             gateway.socket.close()

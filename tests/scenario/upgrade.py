@@ -20,7 +20,8 @@ from identity_provider import Login, OidcProvider, SamlProvider, encrypt_rsa_1_5
 from jobs import document, ended
 from peers import peer, wait_state
 from provisioning import findings
-from released import PREVIOUS, RELEASE_0_1_0, RELEASE_0_2_0, RELEASE_0_3_0, released_build
+from released import (PREVIOUS, RELEASE_0_1_0, RELEASE_0_2_0, RELEASE_0_3_0, RELEASE_0_4_0,
+                      released_build)
 from server import DOMAIN, PASSWORD, Cluster, Server, free_address
 from upgrade_data import UpgradeData
 from upgrade_site import UpgradeSite, admin_call
@@ -342,9 +343,9 @@ def upgrade_deployment(release):
 
 
 @case
-def a_removed_node_of_the_previous_release_is_reported():
+def a_removed_node_of_release_0_4_0_is_reported():
     """It keeps running."""
-    with cluster_of(PREVIOUS) as (cluster, _, new):
+    with cluster_of(RELEASE_0_4_0) as (cluster, _, new):
         n1, n2, n3 = cluster.nodes
         for node in (n1, n2):
             restart(cluster, node, new)
@@ -355,6 +356,11 @@ def a_removed_node_of_the_previous_release_is_reported():
 @case
 def from_the_previous_release():
     upgrade_deployment(PREVIOUS)
+
+
+@case
+def from_release_0_4_0():
+    upgrade_deployment(RELEASE_0_4_0)
 
 
 @case

@@ -54,7 +54,6 @@ def try_go_back_and_finish(count):
                                   and all(node.name in each["text"] for node in nodes)])
         expect(note in first.ctl("check", "node", may_fail=True).stdout)
         level = cluster.status()["commandLevel"]
-        first.ctl("setting", "set", "deletion.grace_days", 7)  # the former release ignores it
 
         restart(nodes, old)
         restart(nodes, new, DEFER)
