@@ -1,23 +1,26 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""Schemathesis against /openapi.json, and grpcurl by reflection. Schemathesis comes from PyPI.
+"""Schemathesis against /openapi.json, and grpcurl by reflection. Schemathesis comes from PyPI, and
+grpcurl from conda-forge.
 
 The node runs in a network namespace with loopback only, because generated requests make it
 connect to random addresses."""
 
+import contextlib
 import json
 import os
 import pathlib
-import shutil
 import subprocess
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
+import conda
 from cases import case, expect
 from server import ROOT, Server
 
 VENV = ROOT / "build/tests/schemathesis-4.32.5"
+GRPCURL = ("grpcurl", "1.9.3", "bin/grpcurl")
 
 
 @case
@@ -68,15 +71,14 @@ def schemathesis_finds_no_server_error():
 
 @case
 def grpcurl_lists_and_calls():
-    if not shutil.which("grpcurl"):
-        raise cases.Skip("grpcurl is not installed, and Debian has no package of it")
+    program = conda.program(*GRPCURL)
     node = Server().start()
     try:
 
         def grpcurl(*arguments, options=()):
             return subprocess.check_output(
                 [
-                    "grpcurl",
+                    program,
                     "-cacert",
                     node.pki / "ca.pem",
                     "-cert",
@@ -114,6 +116,8 @@ def install_and_isolate():
         subprocess.run(
             [VENV / "bin/pip", "install", "--quiet", VENV.name.replace("-", "==")], check=True
         )
+    with contextlib.suppress(cases.Unsupported):  # its case reports that
+        conda.program(*GRPCURL)
     user = [] if os.geteuid() == 0 else ["--map-root-user"]
     os.execvpe(
         "unshare",

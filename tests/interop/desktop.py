@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
 """Gajim and Dino, which people chat with, on a screen that nobody sees: they find the server by DNS,
-and talk to each other. Runs by name only: ./tests/run interop desktop. PRESENCED_PICTURES=FOLDER
+and talk to each other. PRESENCED_PICTURES=FOLDER
 keeps what was on the screen."""
 import asyncio
 import json

@@ -121,7 +121,7 @@ def main():
     for rule in RULES:
         add_case(*rule)
     for rule in RULES_LONG:
-        add_case(*rule, level="-O2", left_out=f"{cases.BY_NAME}: ./tests/run sim model")
+        add_case(*rule, level="-O2", left_out=f"{cases.NEEDS_LONG}: ./tests/run sim model")
     for name, file, defined in RULES:
         for number, mutant in enumerate(MUTANTS[name]):
             is_left_out = number > 0 and "--quick" in sys.argv

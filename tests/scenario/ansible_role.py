@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The Ansible role over SSH, against clean Debian systems under systemd.
 
-Runs only by name: ./tests/run scenario ansible_role[.CASE]. It builds HEAD's packages.
+It builds HEAD's packages.
 """
 import contextlib
 import functools

@@ -4,8 +4,8 @@
 are killed, frozen, cut off, replaced, restarted, short of room and wrong about the time. What they
 were answered must be as if each operation had happened in one moment (tests/blackbox/ledger.h).
 
-A minute on three nodes in the default run; with --long 21 runs of three minutes, on three, five and
-seven, three of them at a time. PRESENCED_SEED repeats a run's choices.
+A minute on three nodes, and then on three, five and seven nodes at a time. With --long those are 21
+runs of three minutes. PRESENCED_SEED repeats a run's choices.
 """
 import os
 import pathlib
@@ -125,7 +125,8 @@ def live_aside(node_count, number):
     name = f"{node_count}.{number}"
     with open(ROOT / "build/tests" / f"blackbox.{name}.log", "w") as log, redirect_stdout(log):
         try:
-            faults, counts = live_through(node_count, number, RUN_LONG_S, PAUSE_LONG_MS)
+            run_s = RUN_LONG_S if cases.is_long else RUN_S
+            faults, counts = live_through(node_count, number, run_s, PAUSE_LONG_MS)
             return name, faults, *counts.values(), "good"
         except Skip:
             raise
@@ -139,6 +140,7 @@ def three_nodes():
     live_through(3, 0, RUN_S, PAUSE_MS)
 
 
+@case
 def many_runs():
     """A table of them all, whatever comes of one."""
     rows = []
@@ -146,7 +148,7 @@ def many_runs():
     print(ROW.format("run", "faults", *OUTCOMES, "verdict"), flush=True)
     with ProcessPoolExecutor(len(SIZES)) as pool:
         runs = [pool.submit(live_aside, size, number)
-                for number in range(RUNS_OF_EACH) for size in SIZES]
+                for number in range(RUNS_OF_EACH if cases.is_long else 1) for size in SIZES]
         for run in as_completed(runs):
             rows.append(run.result())
             print(ROW.format(*rows[-1]), flush=True)
@@ -154,9 +156,6 @@ def many_runs():
     print(ROW.format("all", *(sum(column) for column in list(zip(*good))[1:-1]),
                      f"{len(good)} of {len(rows)} good"), flush=True)
     expect(len(good) == len(rows), "not all were good")
-
-
-case(many_runs, f"{cases.BY_NAME}: ./tests/run scenario blackbox")
 
 
 if __name__ == "__main__":

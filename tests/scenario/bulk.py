@@ -14,7 +14,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 import clusterwork
 import grpc
-from cases import Skip, case, expect, wait_for
+from cases import case, expect, wait_for
 from clusterwork import DEGRADED, OK, REFUSED, USAGE, says
 from google.protobuf import descriptor_pb2, message_factory
 from jobs import add_directory, contacts, document, ended, kill_leader_during, report, user
@@ -231,8 +231,6 @@ def an_ldap_sync_continues_after_a_leader_change():
 
 @case
 def a_job_continues_in_a_cluster_with_a_witness():
-    if not cases.is_long:
-        raise Skip(f"{cases.BY_NAME}: ./tests/run scenario bulk")
     with contextlib.closing(Cluster(2)) as cluster:
         witness = cluster.add(role="witness")
         cluster.wait_well()

@@ -65,7 +65,7 @@ def starved(cluster):
             stack.callback(group.rmdir)
             (group / ("cpu.cfs_quota_us" if top.name == "cpu" else "cpu.max")).write_text("10000")
         except OSError as error:
-            raise cases.Skip("run as root, with the cpu controller of cgroups") from error
+            raise cases.Unsupported("it needs root, and the cpu controller of cgroups") from error
         for pid in map(str, cluster.pids()):
             (group / "cgroup.procs").write_text(pid)
             stack.callback((top / "cgroup.procs").write_text, pid)

@@ -3,8 +3,8 @@
 """A release, and its manual's installation and upgrades on clean Debian systems, with the nodes
 under systemd.
 
-Runs only by name: ./tests/run scenario clean_install[.CASE]. The release and the clones are of
-HEAD. The release and the systems that built it are kept in build/releases.
+The release and the clones are of HEAD. The release and the systems that built it are kept in
+build/releases.
 """
 import contextlib
 import functools

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The container image and the Quadlet unit under Podman, with the commands of containers.md.
 
-Runs only by name: ./tests/run scenario container[.CASE]. built_package.py makes the image.
+built_package.py makes the image.
 """
 import contextlib
 import functools

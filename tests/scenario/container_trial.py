@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The README's container command in a fresh clone of HEAD, under Docker and under Podman.
 
-Runs only by name: ./tests/run scenario container_trial[.CASE]. Each case compiles the programs.
+Each case compiles the programs.
 """
 
 import contextlib

@@ -4,7 +4,7 @@
 any node that answers. Nothing acknowledged may be lost, nothing come twice or out of order, nobody
 seem to go who comes back, and nobody seem to stay who does not (support/history.py).
 
-Four faults on three nodes; 300 with --long, half of them on five nodes.
+Four faults on three nodes, and four on five; 150 each with --long.
 The cases machine_faults_* add damaged, hung and full disks, clock steps, old data directories and
 one-way partitions (support/machine_faults.py): five faults, or 100 each with --long.
 PRESENCED_SEED repeats a run's choices.
@@ -27,7 +27,6 @@ from machine_faults import MachineNemesis, cluster_for_faults
 from nemesis import Nemesis
 from network import Network
 from outage import losing_quorum, resume_after_outage
-from peers import back_up
 from people import bodies, fence
 from roamer import Roamer
 from room_roamer import open_room, room_faults
@@ -229,10 +228,8 @@ def live_through_machine_faults(node_count):
         cluster.nodes[0].insist("setting", "set", "xmpp.resume_window", "5m")
         cluster.nodes[0].add_users(status_probe.USER)
         cluster.wait_well()
-        # Without a quorum, a killed node starts from its last flushed state, which must have the
-        # users. A backup flushes the state.
         for node in cluster.nodes:
-            back_up(node)
+            node.flush()
         probes = [status_probe.StatusProbe(node, cluster.nodes[at - 1])
                   for at, node in enumerate(cluster.nodes)]
         stack.callback(lambda: [probe.is_over.set() for probe in probes])
@@ -453,11 +450,9 @@ def three_nodes():
     live_through(3, FAULTS_LONG if cases.is_long else FAULTS)
 
 
+@case
 def five_nodes():
     live_through(5, FAULTS_LONG if cases.is_long else FAULTS)
-
-
-case(five_nodes, f"{cases.BY_NAME}: ./tests/run scenario faults")
 
 
 @case

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The Helm chart on a real Kubernetes, by the manual's commands, while stock clients chat.
 
-Runs only by name: ./tests/run scenario kubernetes. The cases continue one another.
+The cases continue one another.
 """
 
 import collections

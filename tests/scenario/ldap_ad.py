@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""LDAP sync and bind against Samba as an Active Directory domain controller. Long form only."""
+"""LDAP sync and bind against Samba as an Active Directory domain controller."""
 import contextlib
 import hashlib
 import pathlib
@@ -10,7 +10,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 import slixperson
 import tokens
-from cases import Skip, case, expect
+from cases import case, expect
 from jobs import document, ended, report, user
 from ldap_tap import LdapTap
 from samba_dc import ADMINISTRATOR, ADMINISTRATOR_PASSWORD, BASE, REALM, SambaDc
@@ -30,8 +30,6 @@ def sync(node):
 
 @case
 def the_active_directory_preset_works():
-    if not cases.is_long:
-        raise Skip(f"{cases.BY_NAME}: ./tests/run scenario ldap_ad")
     with contextlib.ExitStack() as stack:
         node = stack.enter_context(contextlib.closing(Server())).start()
         dc = stack.enter_context(contextlib.closing(SambaDc(node.pki))).start()
@@ -114,8 +112,6 @@ def the_active_directory_preset_works():
 
 @case
 def a_refresh_asks_active_directory():
-    if not cases.is_long:
-        raise Skip(f"{cases.BY_NAME}: ./tests/run scenario ldap_ad")
     with contextlib.ExitStack() as stack:
         node = stack.enter_context(contextlib.closing(Server())).start()
         dc = stack.enter_context(contextlib.closing(SambaDc(node.pki))).start()
@@ -127,7 +123,6 @@ def a_refresh_asks_active_directory():
                  stdin=ADMINISTRATOR_PASSWORD)
         ended(sync(node), created=len(names))
         node.ctl("ldapauth", "update", "--enabled")
-        node.ctl("setting", "set", "oauth.follow_ldap_password", "true")
         tokens.enable(node)
         grants = {name: tokens.get_tokens(node, name, SECRET)["refresh_token"] for name in names}
         dc.modify(f"dn: CN=expired Tester,CN=Users,{BASE}\nchangetype: modify\n"
@@ -163,8 +158,6 @@ async def shown(colleague):
 @case
 async def a_colleague_sees_the_right_person():
     """A user is hired, renamed, moved and removed, and the name is reused."""
-    if not cases.is_long:
-        raise Skip(f"{cases.BY_NAME}: ./tests/run scenario ldap_ad")
     with contextlib.ExitStack() as stack:
         node = stack.enter_context(contextlib.closing(slixperson.server()))
         dc = stack.enter_context(contextlib.closing(SambaDc(node.pki))).start()

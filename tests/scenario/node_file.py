@@ -14,7 +14,7 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 import cases
-from cases import Skip, case, expect, wait_for
+from cases import case, expect, wait_for
 from server import DOMAIN, Server, free_address, make_certificate, openssl
 from wire import signed_in
 
@@ -95,7 +95,7 @@ def host_name_and_dual_stack():
     try:
         socket.create_server(("::1", 0), family=socket.AF_INET6).close()
     except OSError as error:
-        raise Skip("needs the IPv6 loopback address") from error
+        raise cases.Unsupported("it needs the IPv6 loopback address") from error
     with contextlib.closing(Server()) as node:
         port = random.randint(20000, 30000)
         off = "".join(f"{name}: {{enabled: false}}, " for name in (

@@ -21,7 +21,7 @@ import urllib.parse
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
-from cases import Skip, case, expect, wait_for
+from cases import case, expect, wait_for
 from clusterwork import DEGRADED, OK, REFUSED, UNREACHABLE, USAGE, close, cluster, replace, says
 from node_time import move_time
 from provisioning import ctl_json
@@ -323,7 +323,7 @@ exec unshare -rm sh -ec 'mount --bind {hosts} /etc/hosts; exec "$@"' sh \\
 @case
 def host_names_appear_in_every_url_and_record():
     if subprocess.run(["unshare", "-rm", "true"], capture_output=True, check=False).returncode:
-        raise Skip("allow user and mount namespaces")
+        raise cases.Unsupported("it needs user and mount namespaces")
     with contextlib.closing(Server()) as spare, contextlib.closing(Cluster(0)) as made:
         n1 = named(made, "n1", spare.folder / "hosts").start()
         n2 = named(made, "n2", spare.folder / "hosts").join(n1)

@@ -19,7 +19,7 @@ import time
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 import tokens
-from cases import Skip, case, expect, wait_for
+from cases import case, expect, wait_for
 from provisioning import (
     SOAP_NS,
     Telephony,
@@ -155,7 +155,7 @@ def t4_forms_of_address():
             try:
                 port = free_port(listen, family)
             except OSError as error:
-                raise Skip("enable IPv6 on the loopback interface") from error
+                raise cases.Unsupported("it needs the IPv6 loopback address") from error
             remote.write_config(
                 f'kind: telephony\nlisteners:\n  services:\n    address: "{listen}"\n'
                 f"    port: {port}\n"
@@ -277,8 +277,6 @@ def unknown_keys_cause_few_syncs():
 
 @case
 def the_leader_syncs_periodically():
-    if not cases.is_long:
-        raise Skip(f"{cases.BY_NAME}: ./tests/run scenario telephony")
     remote = site()[1]
     with entry_for(remote.address):
         for flag, status in (("false", "Not synchronized"), ("true", "Synchronized")):

@@ -11,12 +11,15 @@ import inspect
 import json
 import os
 import signal
+import subprocess
 import sys
 import time
 import traceback
 from pathlib import Path
 
-NEEDS_ALL, BY_NAME = "only with --all", "only by name"  # how a left-out case's reason begins
+# How the reason of a skipped case begins.
+NEEDS_ALL, NEEDS_LONG = "only with --all", "only in the long form"
+UNSUPPORTED = "this machine cannot run it"
 cases = []
 left_out = {}  # reasons by name: cases that are skipped unless they are named or --long is given
 after_each = []  # checks that run after every case; what they raise fails it
@@ -26,6 +29,17 @@ is_long = False
 
 class Skip(Exception):
     """Only for what this machine cannot give; says the line that would enable it."""
+
+
+class Unsupported(Skip):
+    """No package would help, so CI accepts this skip."""
+
+    def __init__(self, why):
+        super().__init__(f"{UNSUPPORTED}: {why}")
+
+
+class TimedOut(AssertionError):
+    """A server did not become ready in time. The runner repeats the script once."""
 
 
 def case(function, left_out_reason=None):
@@ -41,7 +55,7 @@ def expect(is_true, *what):
         raise AssertionError(" ".join(map(str, what)))
 
 
-def wait_for(what, condition, limit_s=10):
+def wait_for(what, condition, limit_s=10, failure=AssertionError):
     """Waits for an event, with a deadline; returns the condition's first true value."""
     deadline = time.monotonic() + limit_s
     while True:
@@ -49,9 +63,22 @@ def wait_for(what, condition, limit_s=10):
         seen = condition()
         if seen:
             return seen
-        expect(time.monotonic() < deadline, f"no {what} within {limit_s} s")
+        if time.monotonic() >= deadline:
+            raise failure(f"no {what} within {limit_s} s")
         # A condition that starts a program must leave processor time to the nodes.
         time.sleep(min(max(0.02, 4 * (time.monotonic() - begun)), 0.1))
+
+
+def wait_ready(what, condition, limit_s=10):
+    """wait_for() a start, an election or a healthy cluster, which a busy machine delays.
+    Never wait for data with it: a lost message would then count as a time-out."""
+    return wait_for(what, condition, limit_s, TimedOut)
+
+
+def is_timeout(error):
+    """Whether nothing else has gone wrong, before the error or after it."""
+    return (isinstance(error, (TimedOut, subprocess.TimeoutExpired))
+            and (error.__context__ is None or is_timeout(error.__context__)))
 
 
 def choose(names):
@@ -83,7 +110,7 @@ def main(done=None):
     if "--list" in arguments:
         print("\n".join(c.__name__ for c in cases))
         return 0
-    left_out.update(json.loads(os.environ.pop("PRESENCED_OMIT", "{}")))  # tests/long_only.txt
+    left_out.update(json.loads(os.environ.pop("PRESENCED_OMIT", "{}")))  # by the runner
     skipped = {} if names or is_long else left_out
     chosen = choose(names)
     if (done or at_end) and any(c.__name__ not in skipped for c in chosen):
@@ -104,10 +131,10 @@ def main(done=None):
             print(f"ok {number} - {one.__name__}", flush=True)
         except Skip as why:
             print(f"ok {number} - {one.__name__} # SKIP {why}", flush=True)
-        except Exception:  # every failure is one `not ok`, whatever was raised
+        except Exception as error:  # every failure is one `not ok`, whatever was raised
             failed += 1
             print("# " + traceback.format_exc().replace("\n", "\n# "))
-            print(f"not ok {number} - {one.__name__}", flush=True)
+            print(f"not ok {number} - {one.__name__}{' # TIMEOUT' * is_timeout(error)}", flush=True)
         print(f"# {one.__name__} took {time.monotonic() - begun:.1f} s", flush=True)
     return 1 if failed or not choose(names) else 0
 

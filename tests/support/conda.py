@@ -6,7 +6,7 @@ import shutil
 import subprocess
 from pathlib import Path
 
-from cases import Skip, expect
+from cases import Unsupported, expect
 from server import ROOT
 
 
@@ -17,7 +17,7 @@ def program(package: str, version: str, path: str) -> Path:
         fcntl.flock(lock, fcntl.LOCK_EX)
         if not (folder / path).exists():
             if not shutil.which("micromamba"):
-                raise Skip(
+                raise Unsupported(
                     f"needs {package} {version}: install micromamba, which gets it from "
                     f"conda-forge, or supply {folder / path}"
                 )

@@ -11,7 +11,7 @@ import subprocess
 import tempfile
 from pathlib import Path
 
-from cases import Skip, expect, wait_for
+from cases import Unsupported, expect, wait_for
 
 COMMAND_LIMIT_S = 3000
 BOOT_LIMIT_S = 180
@@ -63,7 +63,7 @@ class DebianRoot:
     def __init__(self, release, *packages):
         groups = host("sh", "-c", "findmnt -n -t cgroup2 -o TARGET || true").split()
         if os.getuid() != 0 or not groups:
-            raise Skip("run as root on a machine with cgroup2")
+            raise Unsupported("it needs root, and cgroup2")
         self.release, self.packages = release, packages
         self.folder = Path(tempfile.mkdtemp(prefix="presenced-root-", dir="/var/tmp"))
         self.path = self.folder / "root"

@@ -3,7 +3,7 @@
 
     lint_units.py BUILD
 
-A changed header is checked through a file that includes it. `tests/run --all` and
+A changed header is checked through a file that includes it. CI's slices and
 `tests/run tidy lint` check every file, with the analyzer.
 
 The files are checked in the translation units of source_groups.py. If a unit has a finding, its

@@ -13,13 +13,14 @@ the programs in it, when the next begins.
 import ctypes
 import os
 import re
+import shutil
 import signal
 import socket
 import subprocess
 from contextlib import contextmanager
 from pathlib import Path
 
-from cases import Skip
+from cases import Skip, Unsupported
 
 NET = "10.77.0."
 FOLDER = Path("/run/netns")
@@ -81,7 +82,9 @@ class Network:
             self.clients = self.places[self.join("clients")]
         except OSError as why:
             self.close()
-            raise Skip(f"run as root, with iproute2 and nftables: {why}") from None
+            if shutil.which("ip") and shutil.which("nft"):
+                raise Unsupported(f"it needs root, and network namespaces: {why}") from None
+            raise Skip("apt install iproute2 nftables") from None
 
     @staticmethod
     def make(name):

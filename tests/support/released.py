@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The programs of earlier releases, built once from the repository's history.
 
-As a script, it builds the previous release, the only one that `tests/run --ci` needs.
+As a script, it builds the previous release, the only one that CI's fixed part needs.
 """
 import email.utils
 import fcntl
@@ -24,7 +24,7 @@ RELEASE_0_3_0 = "ec5906a7"
 RELEASE_0_4_0 = "d7c63ba8"
 RELEASE_0_5_0 = "7d95d61c"
 RELEASES = (RELEASE_0_1_0, RELEASE_0_2_0, RELEASE_0_3_0, RELEASE_0_4_0, RELEASE_0_5_0)
-# The baseline of the upgrade test and the benchmarks. Cases of the others are in long_only.txt.
+# The baseline of the upgrade test and the benchmarks.
 PREVIOUS = RELEASES[-1]
 LAYERS = ("base", "proto", "replication", "cluster", "admin", "node")
 LIBRAFT = ROOT / "build/libraft"

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """How the runner starts builds, ctest and TAP scripts, and turns their output into results."""
 import collections
+import contextlib
 import json
 import os
 import re
@@ -8,46 +9,81 @@ import signal
 import subprocess
 import sys
 import threading
+import time
+from concurrent.futures import ThreadPoolExecutor
 from xml.etree import ElementTree
 
-from run_report import ROOT, Result
+from run_report import ROOT, Result, Time
 
 LOGS = ROOT / "build" / "tests"
 CORES = os.cpu_count() or 2
 CTEST_LIMIT_S = 2400
 BUILD_LIMIT_S = 1800
-IN_FIRST_LEVEL = "ran in the first level"  # a reason to omit a case without counting it again
+OVER_LIMIT = 124  # in place of an exit code
+ELSEWHERE = "runs in another job"  # a reason to omit a case without counting it again
+# With autogrouping (sched(7)), a session's share follows the group's nice value.
+NICE = ("sh", "-c", 'echo 19 2>/dev/null >/proc/self/autogroup; exec nice -n 19 "$@"', "sh")
 PYTHON = (sys.executable, "-X", f"pycache_prefix={ROOT}/build/pycache")
 HUGE_PAGES = {"GLIBC_TUNABLES": "glibc.malloc.hugetlb=1"}  # fewer page faults in compilers
 cmake_options = collections.defaultdict(list)  # by preset
 build_locks = collections.defaultdict(threading.Lock)  # by preset; some builds are concurrent
 built = {}  # the failed Result or None, by (preset, targets)
+running = set()  # process groups
+is_interrupted = threading.Event()
+this_thread = threading.local()
+# What is submitted here uses the processor time that waiting tests leave.
+background = ThreadPoolExecutor(1, initializer=lambda: setattr(this_thread, "is_nice", True))
 
 
-def run(command, log, limit_s, env=None):
-    """Runs a command with all output to a log; returns its exit code, 124 on the limit."""
+def signal_group(group, number):
+    with contextlib.suppress(ProcessLookupError):
+        os.killpg(group, number)
+
+
+def interrupt():
+    """Ends the commands that run, and starts no further one."""
+    is_interrupted.set()
+    for group in list(running):
+        signal_group(group, signal.SIGINT)
+
+
+def run_timed(command, log, limit_s, env=None):
+    """Runs a command with all output to a log. Returns its exit code or OVER_LIMIT, and the
+    processor time of the command and of the processes that it has waited for."""
+    if is_interrupted.is_set():
+        raise KeyboardInterrupt
+    if getattr(this_thread, "is_nice", False):
+        command, limit_s = [*NICE, *command], 3 * limit_s
     log.parent.mkdir(parents=True, exist_ok=True)
     with open(log, "ab") as out:
         out.write(("$ " + " ".join(map(str, command)) + "\n").encode())
         out.flush()
+        deadline = time.monotonic() + limit_s
         process = subprocess.Popen(command, cwd=ROOT, stdin=subprocess.DEVNULL, stdout=out,
                                    stderr=subprocess.STDOUT, start_new_session=True,
                                    env={**os.environ, **(env or {})})
+        running.add(process.pid)
+        timer = threading.Timer(limit_s, signal_group, (process.pid, signal.SIGKILL))
+        timer.start()
         try:
-            return process.wait(limit_s)
-        except subprocess.TimeoutExpired:
-            out.write(f"\nno end after {limit_s} s\n".encode())
-            return 124
+            _, status, usage = os.wait4(process.pid, 0)
         finally:
-            # The process group that this call started; it is empty if the command ended well.
-            try:
-                os.killpg(process.pid, signal.SIGKILL)
-            except ProcessLookupError:
-                pass
-            process.wait()
+            timer.cancel()
+            signal_group(process.pid, signal.SIGKILL)  # it is empty if the command ended well
+            running.discard(process.pid)
+        process.returncode = code = os.waitstatus_to_exitcode(status)
+        if code == -signal.SIGKILL and time.monotonic() >= deadline:
+            out.write(f"\nno end after {limit_s} s\n".encode())
+            code = OVER_LIMIT
+    this_thread.cpu_s = getattr(this_thread, "cpu_s", 0) + usage.ru_utime + usage.ru_stime
+    return code, usage.ru_utime + usage.ru_stime
 
 
-def build(preset, targets=(), prefix=()):
+def run(command, log, limit_s, env=None):
+    return run_timed(command, log, limit_s, env)[0]
+
+
+def build(preset, targets=()):
     """Configures and builds once; returns a failed Result, or None."""
     key = (preset, tuple(targets))
     with build_locks[preset]:
@@ -63,9 +99,7 @@ def build(preset, targets=(), prefix=()):
             # As deploy/demo configures build/release, so that neither compiles the product again.
             configure = ["cmake", "--preset", preset, "-DBUILD_TESTING=ON"]
             steps.insert(0, configure + cmake_options[preset])
-        failed = next((step for step in steps
-                       if run([*prefix, *step], log, BUILD_LIMIT_S * (2 if prefix else 1),
-                              HUGE_PAGES)), None)
+        failed = next((step for step in steps if run(step, log, BUILD_LIMIT_S, HUGE_PAGES)), None)
         built[key] = failed and Result(f"build.{preset}", "failed", log=log, again=" ".join(failed))
         return built[key]
 
@@ -134,13 +168,16 @@ def ctest(preset, label, names, targets=(), without=()):
     for case in ran:
         one = LOGS / f"{case.get('name')}.{preset}.log"
         one.write_text(case.findtext("system-out") or "")
-        yield from ctest_outcome(case, one, f"ctest --preset {preset} "
-                                 f"--output-on-failure -R '^{case.get('name')}$'")
+        results = ctest_outcome(case, one, f"ctest --preset {preset} "
+                                f"--output-on-failure -R '^{case.get('name')}$'")
+        for result in results:
+            result.time = Time(float(case.get("time", 0)) / len(results), 0)
+        yield from results
 
 
 def last_error(text):
     """The last exception in a script's output, with all lines of its message, as one line."""
-    starts = list(re.finditer(r"(?m)^# [\w.]*(?:Error|Exception|Expired|Ended)\b", text))
+    starts = list(re.finditer(r"(?m)^# [\w.]*(?:Error|Exception|Expired|Ended|TimedOut)\b", text))
     return re.sub(r"(?:\A|\n)# ", " ", text[starts[-1].start():]).strip()[:800] if starts else ""
 
 
@@ -148,11 +185,13 @@ def tap(part, script, cases, limit_s, arguments, again, omitted=None, env=None):
     """Runs one script that speaks TAP; yields one Result a line. omitted: {case: reason}."""
     log = LOGS / ".".join([part, script.stem, *cases[:1], "log"])
     log.unlink(missing_ok=True)
-    code = run([*PYTHON, str(script), *arguments, *cases], log, limit_s,
-               {"PRESENCED_OMIT": json.dumps(omitted or {}), **(env or {})})
+    code, cpu_s = run_timed([*PYTHON, str(script), *arguments, *cases], log, limit_s,
+                            {"PRESENCED_OMIT": json.dumps(omitted or {}), **(env or {})})
     text = log.read_text(errors="replace")
+    took = {case: float(s) for case, s in re.findall(r"(?m)^# (\S+) took ([\d.]+) s$", text)}
+    load = cpu_s / max(sum(took.values()), 1)  # the cases share it, by their durations
     seen, failed, count = set(), 0, 0
-    for found in re.finditer(r"(?m)^(not )?ok \d+ - (\S+)(?: # SKIP ?(.*))?", text):
+    for found in re.finditer(r"(?m)^(not )?ok \d+ - (\S+)(?: # SKIP ?(.*))?( # TIMEOUT)?", text):
         count += 1
         seen.add(found.group(2))
         name = f"{script.stem}.{found.group(2)}"
@@ -160,12 +199,14 @@ def tap(part, script, cases, limit_s, arguments, again, omitted=None, env=None):
         failed += state == "failed"
         before = text[:found.start()]
         why = last_error(before) if state == "failed" else found.group(3) or ""
-        if found.group(3) != IN_FIRST_LEVEL:
-            yield Result(f"{part}.{name}", state, why, log, f"{again} {name}")
+        seconds = took.get(found.group(2), 0)
+        if found.group(3) != ELSEWHERE:
+            yield Result(f"{part}.{name}", state, why, log, f"{again} {name}",
+                         Time(seconds, seconds * load), is_timeout=bool(found.group(4)))
     plan = re.search(r"(?m)^1\.\.(\d+)$", text)
     if not seen or (code != 0 and not failed) or (plan and int(plan[1]) != count):
         yield Result(f"{part}.{script.stem}", "failed", f"ended with {code} after {count} cases",
-                     log, f"{again} {script.stem}")
+                     log, f"{again} {script.stem}", is_timeout=code == OVER_LIMIT)
     else:
         missing = [c for c in cases if not any(s == c or s.startswith(f"{c}_") for s in seen)]
         for case in missing + [c for c in omitted or () if c not in seen and not cases]:
