@@ -21,7 +21,7 @@ from authlib.oauth2.rfc8414 import AuthorizationServerMetadata
 from cases import case, expect
 from jwcrypto import jwe, jwk, jws
 from lxml import etree
-from server import DOMAIN, PASSWORD
+from server import DOMAIN, PASSWORD, old_default
 from slixmpp.util.sasl.client import Mech, sasl_mech
 from wire import CLIENT, signed_in
 
@@ -241,6 +241,7 @@ def zeep_reads_status_and_public_properties():
 
 
 @case
+@old_default(node, "roster.auto_accept")
 def zeep_contacts_are_the_roster():
     soap, alice, bob = Soap("alice"), signed_in(node(), "alice"), signed_in(node(), "bob")
     alice.ask("<query xmlns='jabber:iq:roster'/>")
@@ -265,6 +266,7 @@ def zeep_contacts_are_the_roster():
 
 
 @case
+@old_default(node, "roster.auto_accept")
 def zeep_presence_rules_decide_who_sees_the_user():
     soap, carol, dave = Soap("carol"), signed_in(node(), "carol"), signed_in(node(), "dave")
     carol.ask("<blocklist xmlns='urn:xmpp:blocking'/>")

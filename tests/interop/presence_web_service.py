@@ -36,7 +36,6 @@ def cluster():
         for name in ("app", "other"):
             add_app_user(node, name, "presence-api")
         add_app_user(node, "axl", "axl")
-        node.insist("setting", "set", "roster.auto_accept", "true")
         tokens.wait_for_keys(node)
         setting("pws.callback_networks", pws.CALLBACK_ADDRESS)
     return shared[0]

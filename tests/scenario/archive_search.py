@@ -12,6 +12,7 @@ from archive_query import FROM, WORDS, query, texts
 from cases import case, expect
 from occupant import create, entered, hear, say
 from people import bare, chat, close, condition, line, online, people, server
+from server import old_default
 from wire import CLIENT, show
 
 RETRACT = "urn:xmpp:message-retract:1"
@@ -69,6 +70,7 @@ def own_archive_by_words_and_sender():
 
 
 @case
+@old_default(server, "rooms.default_non_anonymous")
 def a_room_by_words_and_sender():
     names = people("owner", "guest", "outsider")
     owner, guest, outsider = map(online, names)

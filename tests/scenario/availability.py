@@ -22,32 +22,22 @@ from wire import CLIENT, SM, SM_NS, show, signed_in
 @case
 def temporary_presence_crosses_nodes_and_survives_a_resumption():
     one, two, three = cluster().nodes
-    settings = ("presence.temporary", "roster.auto_accept")
-    for name in settings:
-        one.insist("setting", "set", name, "true")
-    try:
-        wait_for("settings", lambda: all(
-            json.loads(node.ctl("setting", "get", settings[1], "-o", "json").stdout)["value"]
-            == "true" for node in (two, three)))
-        alice = Watcher(online(one, "alice", "watcher"))
-        desk, phone = signed_in(two, "carol", "desk"), signed_in(two, "carol", "phone")
-        alice.watch(f"carol@{DOMAIN}")
-        alice.sees({desk.jid: "available", phone.jid: "available"})
-        alice.wire.send("<presence><show>away</show></presence>")
-        alice.until(lambda e: e.findtext(CLIENT + "show") == "away")
-        alice.wire.cut()
-        phone.leave()
-        alice.wire, answer = resume(three, alice.wire, "alice")
-        expect(answer.tag == SM + "resumed", show(answer))
-        alice.sees({desk.jid: "available"})
-        desk.send("<presence><show>dnd</show></presence>")
-        alice.sees({desk.jid: "dnd"})
-        desk.leave()
-        alice.sees({})
-        alice.wire.leave()
-    finally:
-        for name in settings:
-            one.insist("setting", "set", name, "--default")
+    alice = Watcher(online(one, "alice", "watcher"))
+    desk, phone = signed_in(two, "carol", "desk"), signed_in(two, "carol", "phone")
+    alice.watch(f"carol@{DOMAIN}")
+    alice.sees({desk.jid: "available", phone.jid: "available"})
+    alice.wire.send("<presence><show>away</show></presence>")
+    alice.until(lambda e: e.findtext(CLIENT + "show") == "away")
+    alice.wire.cut()
+    phone.leave()
+    alice.wire, answer = resume(three, alice.wire, "alice")
+    expect(answer.tag == SM + "resumed", show(answer))
+    alice.sees({desk.jid: "available"})
+    desk.send("<presence><show>dnd</show></presence>")
+    alice.sees({desk.jid: "dnd"})
+    desk.leave()
+    alice.sees({})
+    alice.wire.leave()
 
 
 @case

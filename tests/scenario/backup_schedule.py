@@ -20,7 +20,7 @@ import sshd
 from cases import Skip, case, expect, wait_for
 from clusterwork import DEGRADED, REFUSED, USAGE, Writer, cluster, says
 from people import bare
-from server import Server
+from server import Server, old_default
 from uploads import expect_downloads, upload
 from wire import CLIENT, signed_in
 
@@ -173,6 +173,7 @@ def a_backup_restores_messages_and_uploads():
 
 
 @case
+@old_default(cluster, "admin.new_destination_needs_secret")
 def sftp_checks_the_host_key():
     node = cluster().nodes[0]
     add_uploads(600_000)

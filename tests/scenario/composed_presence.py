@@ -247,7 +247,7 @@ def blocking_corrects_what_both_hold():
 
 
 def check_remote_contact(ours, ann, ben):
-    subscribe(ann, ben)
+    subscribe(ann, ben, is_federated=ann.domain != ben.domain)
     view = watching(ben)
     with Occupations(ours) as occupations:
         for text in occupations.each("ann"):
@@ -322,7 +322,7 @@ def a_dead_servers_users_go_offline():
     theirs.add_users("ben")
     ann, ben = Client(ours, "ann"), Client(theirs, "ben")
     view, here = watching(ann), {"desk": PLAIN}
-    subscribe(ann, ben)
+    subscribe(ann, ben, is_federated=True)
     view.sees(ben.bare, here)
     with frozen(theirs):
         view.sees(ben.bare, {}, 60)

@@ -203,7 +203,8 @@ def config_apply_alone():
 
 @functools.cache
 def server():
-    return to_close.enter_context(contextlib.closing(Server())).start()
+    """Without settings, because the cases compare whole exports and prune."""
+    return to_close.enter_context(contextlib.closing(Server(has_old_defaults=True))).start()
 
 
 @case

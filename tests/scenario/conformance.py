@@ -43,7 +43,7 @@ from people import (
     server,
     sync,
 )
-from server import DOMAIN, Server, make_certificate
+from server import DOMAIN, Server, make_certificate, old_default
 from wire import CLIENT, SM, SM_NS, Wire, show
 
 INFO = "http://jabber.org/protocol/disco#info"
@@ -191,6 +191,7 @@ def directed_presence_keeps_its_address():
 
 
 @case
+@old_default(server, "roster.auto_accept")
 def unknown_accounts_look_like_known_ones():
     """RFC 6121, 2.1.5 and 8.5.1; XEP-0030, 8."""
     name, known, blocker = people("alice", "known", "blocker")
@@ -306,7 +307,7 @@ def room_error_conditions():
     jids = dict(zip(roles, map(bare, people(*roles)), strict=True))
     wires = {role: online(jid.partition("@")[0]) for role, jid in jids.items()}
     owner, outsider = wires["owner"], wires["outsider"]
-    room = create(owner, "owner", maxusers=4)
+    room = create(owner, "owner", maxusers=4, whois="moderators")
     for role in roles[1:4]:
         entered(wires[role], room, role)
     answers(

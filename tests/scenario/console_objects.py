@@ -39,7 +39,7 @@ def site():
     made = to_close.enter_context(EmptySite())
     dns = to_close.enter_context(Dnsmasq([]))
     for node in (made.central, made.telephony):
-        node.ctl("cluster", "init", "--domain", DOMAIN)
+        node.form()
         node.insist("setting", "set", "dns.servers", dns.server)
     add_app_user(made.telephony, "axl", "axl")
     tokens.wait_for_keys(made.telephony)

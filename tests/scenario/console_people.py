@@ -341,7 +341,6 @@ def announcements_are_sent_kept_and_audited():
 
 @case
 def a_removed_user_is_restored_under_another_name():
-    node().ctl("setting", "set", "deletion.grace_days", 7)
     node().add_users("mistake")
     node().ctl("user", "remove", "mistake", "--yes")
     node().add_users("mistake")

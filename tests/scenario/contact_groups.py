@@ -16,7 +16,7 @@ from clusterwork import OK, REFUSED, says
 from jobs import add_directory, contacts, document, ended
 from ldap_site import Unit, node, run, slapd, to_close
 from released import RELEASE_0_2_0, released_build
-from server import DOMAIN, PASSWORD, Cluster
+from server import DOMAIN, PASSWORD, Cluster, old_default
 from sip import Agent, uri
 from sip_site import sip_users
 from slapd import GROUPS, SUFFIX, Slapd, group, person, person_dn
@@ -251,6 +251,7 @@ def sip_and_soap_show_the_group() -> None:
 
 
 @case
+@old_default(node, "roster.auto_accept", "presence.temporary")
 def a_large_group_has_presence_on_request() -> None:
     names = [f"many{n}" for n in range(1200)]
     unit = synced("large", names, "--shared-contact-groups")

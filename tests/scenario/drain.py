@@ -4,7 +4,6 @@
 it is called back. Where clients are told to turn to, before and after.
 """
 import concurrent.futures
-import contextlib
 import http.client
 import pathlib
 import re
@@ -17,7 +16,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 from cases import case, expect, wait_for
 from clusterwork import OK, REFUSED, close, cluster, online, resume, says, sees
-from server import ADMIN_PORT, DOMAIN
+from server import ADMIN_PORT, DOMAIN, old_default
 from sip import Agent, uri
 from wire import CLIENT, SM, STREAM, Wire, show, signed_in, stream_error
 
@@ -84,6 +83,7 @@ def clients_are_told_of_the_others():
 
 
 @case
+@old_default(cluster, "failover.refuse_connections")
 def rolling_drain():
     """Every node hands its clients over in turn: they go on where they were told, their contacts
     see no change, and no message is lost."""
@@ -144,6 +144,7 @@ def until_body(wire, body):
 
 
 @case
+@old_default(cluster, "failover.refuse_connections")
 def who_cannot_resume_is_told():
     """A client without resumption hears that the service shuts down, and is served again when it
     knows no other node."""
@@ -180,19 +181,10 @@ def request(connection, path, body=None):
     return response.status, response.read().decode()
 
 
-@contextlib.contextmanager
-def refusing_cluster():
-    made = cluster()
-    made.nodes[0].ctl("setting", "set", "failover.refuse_connections", "true")
-    try:
-        yield made
-    finally:
-        cluster().nodes[0].ctl("setting", "set", "failover.refuse_connections", "--default")
-
-
 @case
 def a_drain_refuses_clients_and_waits_for_its_sessions():
-    with refusing_cluster() as made, concurrent.futures.ThreadPoolExecutor() as pool:
+    made = cluster()
+    with concurrent.futures.ThreadPoolExecutor() as pool:
         node, other = made.nodes[:2]
         alice = online(node, "alice", "a")
         bosh, websocket = https(node, 5443), https(node, 5443)
@@ -226,23 +218,23 @@ def a_drain_refuses_clients_and_waits_for_its_sessions():
 
 @case
 def a_drained_node_refuses_after_a_restart_but_not_as_the_last_one():
-    with refusing_cluster() as made:
-        node, *others = made.nodes
-        node.ctl("node", "drain", node.name)
-        node.stop()
-        node.spawn()
-        wait_for("the restart", node.serves, 60)
-        wait_for("closed ports", lambda: not open_ports(node), 30)
-        for other in others:
-            other.kill()
-        wait_for("open ports", lambda: open_ports(node) == XMPP_PORTS, 30)
-        signed_in(node, "carol").leave()
-        for path in ("/readyz/raft", "/readyz?majority"):
-            wait_for(path, lambda path=path: request(https(node, 8443), path)[0] == 503, 30)
-        expect(request(https(node, 8443), "/readyz")[0] == 200)
-        cluster()
-        wait_for("closed ports", lambda: not open_ports(node), 30)
-        fall_back(made, node)
+    made = cluster()
+    node, *others = made.nodes
+    node.ctl("node", "drain", node.name)
+    node.stop()
+    node.spawn()
+    wait_for("the restart", node.serves, 60)
+    wait_for("closed ports", lambda: not open_ports(node), 30)
+    for other in others:
+        other.kill()
+    wait_for("open ports", lambda: open_ports(node) == XMPP_PORTS, 30)
+    signed_in(node, "carol").leave()
+    for path in ("/readyz/raft", "/readyz?majority"):
+        wait_for(path, lambda path=path: request(https(node, 8443), path)[0] == 503, 30)
+    expect(request(https(node, 8443), "/readyz")[0] == 200)
+    cluster()
+    wait_for("closed ports", lambda: not open_ports(node), 30)
+    fall_back(made, node)
 
 
 @case

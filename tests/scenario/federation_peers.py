@@ -147,7 +147,7 @@ def expect_unreachable(answer):
 def stanzas_wait_for_an_unreachable_home():
     hq, eu, other = shared()
     ivan, dave = Client(eu, "ivan"), Client(other, "dave")
-    subscribe(ivan, dave)
+    subscribe(ivan, dave, is_federated=True)
     room = federated_cases.open_room(ivan)
     wait_drained(eu)
     hq.set("peering.outage_after", "6s")

@@ -29,7 +29,6 @@ def with_yesterdays_chat(**options):
     with contextlib.closing(Server(passes_time=True, **options)) as node:
         node.start()
         node.add_users("alice", "bob")
-        node.ctl("setting", "set", "deletion.grace_days", 7)
         node.ctl("setting", "set", "compliance.record_all", "true")
         alice, bob = signed_in(node, "alice"), signed_in(node, "bob")
         for number in range(3):

@@ -39,7 +39,7 @@ def slapd():
 
 @functools.cache
 def node():
-    return stack.enter_context(contextlib.closing(Server())).start()
+    return stack.enter_context(contextlib.closing(Server(settings={SETTING: "false"}))).start()
 
 
 @functools.cache

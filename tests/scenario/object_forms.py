@@ -18,7 +18,7 @@ from empty_site import EmptySite
 from identity_provider import SamlProvider
 from provisioning import add_app_user, ctl_json
 from push_providers import Providers
-from server import DOMAIN, PASSWORD, free_address
+from server import DOMAIN, PASSWORD, free_address, old_default
 from slapd import MANAGER_DN, MANAGER_PASSWORD, PEOPLE, SUFFIX
 from upgrade_site import admin_call, objects_of
 
@@ -30,7 +30,7 @@ LOGO = "data:image/svg+xml;base64,PHN2Zy8+"
 def site():
     made = started.enter_context(EmptySite())
     for node in (made.central, made.telephony):
-        node.ctl("cluster", "init", "--domain", DOMAIN)
+        node.form()
         node.insist("user", "add", "ann", "--password-stdin", stdin=PASSWORD.format("ann"))
     add_app_user(made.telephony, "axl", "axl")
     return made
@@ -123,7 +123,8 @@ def connections_are_tested_before_they_are_stored():
         expect(steps(*arguments).startswith("resolve connect tls login search: 1"), arguments)
     url = "/v1/ldapDirectories/new:test"
     expect(admin_call(s.central, url, {"pageSize": 1}).json()["isPassed"], "no stored password")
-    moved = admin_call(s.central, url, {"servers": [f"ldaps://{free_address()}"]})
+    with old_default(lambda: s.central, "admin.new_destination_needs_secret"):
+        moved = admin_call(s.central, url, {"servers": [f"ldaps://{free_address()}"]})
     expect("stored bind_password" in moved.json()["notice"], moved.text)
     expect(admin_call(s.central, "/v1/ldapDirectories/none:test", {}).status_code == 404)
     trail = str(ctl_json(s.central, "audit", "--limit", 1000))

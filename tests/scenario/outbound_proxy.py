@@ -78,7 +78,6 @@ def calendars_with_a_wrong_password_and_an_exception():
     node.ctl("proxy", "update", "--except", "*.corp.test", "--except", "127.0.0.0/8")
     node.ctl("calendar", "refresh", "alice")
     node.ctl("proxy", "update", "--except", "", "--password-stdin", stdin=SECRET)
-    node.ctl("setting", "set", "admin.new_destination_needs_secret", "true")
     done = node.ctl("proxy", "update", "--host", free_address(), may_fail=True)
     expect(done.returncode and "password" in done.stderr, "the password may go elsewhere:", done)
 

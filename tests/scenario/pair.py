@@ -468,7 +468,7 @@ def drained_and_replaced_nodes():
     first, second = made.nodes
     first.ctl("node", "drain", "n2")
     wait_for("503 from the drained node",
-             lambda: "redirects clients" in fetch(second, ADMIN_PORT, "/readyz")[1], LIMIT_S)
+             lambda: "refuses clients" in fetch(second, ADMIN_PORT, "/readyz")[1], LIMIT_S)
     expect(fetch(first, ADMIN_PORT, "/readyz")[0] == 200)
     first.ctl("node", "fallback", "n2")
     witness = made.add("w1", role="witness")

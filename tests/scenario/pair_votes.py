@@ -42,7 +42,6 @@ def wait_whole(made):
 
 def set_up(made):
     made.nodes[0].add_users("alice", "bob", "carol")
-    made.nodes[0].ctl("setting", "set", "failover.hand_over_vote", "true")
     made.nodes[0].ctl("group", "add", "pair", "n1", "n2")
     return wait_whole(made)
 
@@ -153,9 +152,7 @@ def the_survivor_takes_over_and_its_partner_joins_again():
     for name, why in (("n2", "is running"), ("n1", "is this node"), ("n3", "no node")):
         done = survivor.ctl("node", "takeover", name, "--yes", may_fail=True)
         expect(done.returncode != OK and why in done.stderr, done.stderr)
-    # Without a quorum, a killed node starts from its last flushed state, which must have the users.
-    expect(survivor.stop() == 0, survivor.tail())
-    wait_whole(made)
+    survivor.flush()
     survivor.kill()
     wait_for("loss of the quorum", lambda: "no quorum" in status(partner).stderr, LIMIT_S)
     alice = signed_in(partner, "alice")

@@ -212,7 +212,6 @@ def backups_of_every_release_are_read():
 def what_was_erased_by_name_does_not_return():
     with contextlib.closing(Server()) as node:
         uma, _ = populate(node.start())
-        node.ctl("setting", "set", "deletion.grace_days", 7)
         source = back_up(node)
         node.ctl("archive", "purge", "uma", "--erase", "--yes")
         done = restore(node, source, "--since", "1d")

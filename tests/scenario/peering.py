@@ -20,7 +20,7 @@ from cases import case, expect, wait_for
 from peers import RelayedServer, add_peer, peer, peers_of, subscribe, wait_drained, wait_state
 from people import bare, bodies, chat, condition, fence, presence_of, presences, roster, state
 from provisioning import ctl_json, findings, get_xml, uds_url, web_session
-from server import DOMAIN, PASSWORD, Server
+from server import DOMAIN, PASSWORD, Server, old_default
 from sip import pidf
 from temporary_watcher import Watcher
 from wire import CLIENT, STREAM, Wire, show, signed_in
@@ -147,31 +147,28 @@ def t26_presence_and_messages_cross_and_duplicates_are_named():
 
 
 @case
+@old_default(pair, "roster.auto_accept")
 def temporary_presence_crosses_and_obeys_the_home_cluster():
     east, west = pair()
-    for node in (east, west):
-        node.ctl("setting", "set", "presence.temporary", "true")
     wire, grace = couple()
     alice = Watcher(wire)
     expect(alice.watch(bare_of(grace)) == bare_of(grace), "shown without approval")
     west.ctl("setting", "set", "roster.auto_accept", "true")
-    try:
-        alice.sees({grace.jid: "available"})
-        grace.send("<presence><show>dnd</show></presence>")
-        alice.sees({grace.jid: "dnd"})
-        for blocker, blocked in ((grace, wire), (wire, grace)):
-            for verb, shown in (("block", {}), ("unblock", {grace.jid: "dnd"})):
-                item = f"<item jid='{bare_of(blocked)}'/>"
-                change = f"<{verb} xmlns='urn:xmpp:blocking'>{item}</{verb}>"
-                blocker.send(f"<iq type='set' id='{verb}'>{change}</iq>")
-                alice.sees(shown)
-        grace.leave()
-        alice.sees({})
-    finally:
-        west.ctl("setting", "set", "roster.auto_accept", "--default")
+    alice.sees({grace.jid: "available"})
+    grace.send("<presence><show>dnd</show></presence>")
+    alice.sees({grace.jid: "dnd"})
+    for blocker, blocked in ((grace, wire), (wire, grace)):
+        for verb, shown in (("block", {}), ("unblock", {grace.jid: "dnd"})):
+            item = f"<item jid='{bare_of(blocked)}'/>"
+            change = f"<{verb} xmlns='urn:xmpp:blocking'>{item}</{verb}>"
+            blocker.send(f"<iq type='set' id='{verb}'>{change}</iq>")
+            alice.sees(shown)
+    grace.leave()
+    alice.sees({})
 
 
 @case
+@old_default(pair, "uds.require_authentication")
 def search_and_uds_find_peer_users():
     east, west = pair()
     west.ctl("enduser", "add", "Hopper", "--last-name", "Hopper", "--mail", "gh@mail.test")
@@ -267,6 +264,7 @@ def phone_state_crosses():
 
 
 @case
+@old_default(pair, "roster.auto_accept")
 def sip_and_the_web_service_watch_a_user_of_the_peer():
     east, west = pair()
     grace = signed_in(west, new_user(west, "grace"), "desk")
@@ -539,12 +537,11 @@ def a_third_cluster_serves_its_own_domain_and_can_be_removed():
 
 
 @case
+@old_default(pair, "roster.auto_accept")
 def an_outage_queues_bounces_and_heals():
     east, west = pair()
     alice, grace = contacts()
     wait_drained(east)
-    for node in (east, west):
-        node.ctl("setting", "set", "presence.temporary", "true")
     watcher = Watcher(signed_in(east, name_of(alice), "watcher", has_presence=False))
     expect(watcher.watch(bare_of(grace)) == grace.jid)
     phone, watch = remote_watchers.approved_watch(east, grace)

@@ -29,7 +29,7 @@ from peers import (
     wait_state,
 )
 from people import bare, condition, presence_of, presences, push_of, roster, settled
-from server import PASSWORD
+from server import PASSWORD, old_default
 from wire import signed_in
 
 nodes = []
@@ -175,6 +175,7 @@ def a_restore_undoes_a_rename_and_subscriptions_at_the_peer():
 
 
 @case
+@old_default(pair, "roster.auto_accept")
 def online_clients_get_the_presence_that_a_full_queue_has_lost():
     east, west = pair()
     names = [add_user(east), add_user(east), add_user(west)]

@@ -28,9 +28,9 @@ stack = contextlib.ExitStack()
 @functools.cache
 def pair():
     east = stack.enter_context(contextlib.closing(Server(name="east"))).start()
-    west = stack.enter_context(contextlib.closing(Server(name="west", pki=east.pki))).start()
+    west = Server(name="west", pki=east.pki, settings={"roster.auto_accept": "false"})
+    stack.enter_context(contextlib.closing(west)).start()
     east.ctl("setting", "set", "pws.callback_networks", pws.CALLBACK_ADDRESS)
-    east.ctl("setting", "set", "roster.auto_accept", "true")
     peer(east, west)
     return east, west
 

@@ -31,7 +31,7 @@ from peers import (
 )
 from people import bodies, condition, fence
 from provisioning import ctl_json
-from server import PASSWORD
+from server import PASSWORD, old_default
 from wire import CLIENT, MAM, show, signed_in
 
 DELAY = "{urn:xmpp:delay}delay"
@@ -320,6 +320,7 @@ def an_entry_gets_one_answer_and_leaves_no_ghost():
 
 
 @case
+@old_default(pair, "roster.auto_accept")
 def what_waited_for_the_link_shows_its_time_of_sending():
     alice, grace, room = shared_room()
     east, west = pair()

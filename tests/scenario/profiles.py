@@ -20,7 +20,7 @@ from federated import Client, Presenced, dns_of, records
 from jobs import add_directory, document, report
 from peers import peer, subscribe, wait_drained
 from people import bare, condition, fence, roster
-from server import PASSWORD
+from server import PASSWORD, old_default
 from slapd import Slapd, person, person_dn
 from wire import show
 
@@ -255,6 +255,7 @@ def what_the_user_sets_wins():
 
 
 @case
+@old_default(home, "directory.override_vcard")
 def a_setting_lets_the_directory_win():
     frank = Client(home(), hire(sn="Genuine", mail=(mail := f"{new_name()}@corp.test")))
     readers = colleague(), colleague(branch())

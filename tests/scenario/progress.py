@@ -179,7 +179,6 @@ def an_impaired_node_refuses_connections():
     ports = 5222, 5223, 5443
     with nodes(3) as made:
         sick = made.nodes[1]
-        sick.ctl("setting", "set", "failover.refuse_connections", "true")
         with chat_on(made, sick) as chat:
             hang(sick)
             wait_for("closed ports", lambda: not any(map(accepts, ports)), LIMIT_S)

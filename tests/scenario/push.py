@@ -19,7 +19,7 @@ from peers import peer
 from people import chat, condition
 from provisioning import ctl_json, findings
 from push_providers import FCM_PER_MINUTE, KEY_ID, TEAM, TOPIC, Providers, fcm_error
-from server import DOMAIN, PASSWORD, Cluster, Server
+from server import DOMAIN, PASSWORD, Cluster, Server, old_default
 from sip_site import metric
 from wire import Wire, show, signed_in
 
@@ -173,6 +173,7 @@ def each_message_is_pushed_once_without_its_text():
 
 
 @case
+@old_default(lambda: world()[0], "roster.auto_accept")
 def calls_invitations_and_requests_wake_a_device():
     phone = Phone(app="android")
     phone.wire.cut()

@@ -24,7 +24,6 @@ started = contextlib.ExitStack()
 
 def start(server):
     started.enter_context(contextlib.closing(server)).start()
-    server.ctl("setting", "set", "deletion.grace_days", 7)
     return server
 
 

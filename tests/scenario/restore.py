@@ -99,6 +99,7 @@ def expect_untouched(n1, p1, copy):
 @with_site
 def a_copy_waits_until_the_original_is_stopped(site):
     n1, p1 = site.peered()
+    p1.ctl("setting", "set", "roster.auto_accept", "false")
     token = ctl_json(n1, "apitoken", "add", "script", "--role", "viewer")
     n1.ctl("group", "add", "solo", "n1", "--fallback", "77s")
     backup = back_up(n1)

@@ -20,7 +20,7 @@ from cases import case, expect, wait_for
 from identity_provider import SamlProvider
 from jobs import add_directory
 from provisioning import Telephony, add_app_user, ctl_json, uds_url, web_session
-from server import ADMIN_PORT, DOMAIN, PASSWORD, Server
+from server import ADMIN_PORT, DOMAIN, PASSWORD, Server, old_default
 from slapd import Slapd, person
 
 CORP = "corp.test"
@@ -305,6 +305,7 @@ def refusal(role, user, **fields):
 
 
 @case
+@old_default(central, "directory.lock_synced_fields")
 def synced_fields_are_the_directorys():
     node, name = central(), ldap_user()
     synced = "is synced from the LDAP directory corp"

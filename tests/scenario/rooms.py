@@ -56,7 +56,7 @@ def new_and_locked():
            show(welcome.me))
     expect(welcome.subject == "" and not welcome.history and not welcome.others, vars(welcome))
     expect(enter(guest, room, "Guest").error == "item-not-found", "the room is not locked")
-    done(configure(owner, room))
+    done(configure(owner, room, whois="moderators"))
     welcome = entered(guest, room, "Guest")
     expect(list(welcome.others) == ["Owner"], welcome.others)
     expect(item(welcome.me)["role"] == "participant" and 201 not in codes(welcome.me),
@@ -438,8 +438,8 @@ def options():
     values = {f.get("var"): f.findtext(DATA + "value") for f in shown.iter(DATA + "field")}
     expect((values["muc#roomconfig_roomname"], values["muc#roomconfig_persistentroom"],
             values["muc#roomconfig_allowpm"]) == ("Heath", "1", "moderators"), values)
-    done(configure(owner, room, whois="anyone"))
-    guest.until(lambda e: e.tag == CLIENT + "message" and 172 in codes(e))
+    done(configure(owner, room, whois="moderators"))
+    guest.until(lambda e: e.tag == CLIENT + "message" and 173 in codes(e))
     refused(configure(owner, room, whois="the moon"), "not-acceptable")
     leave(owner, guest)
 

@@ -18,7 +18,7 @@ from cases import case, expect, wait_for
 from company_machine import NodeMachine
 from company_site import Site, a_record
 from provisioning import ctl_json, findings, web_session
-from server import ADMIN_PORT, DOMAIN, PASSWORD, Server, make_certificate
+from server import ADMIN_PORT, DOMAIN, PASSWORD, Server, make_certificate, old_default
 from wire import signed_in
 
 NOTES = {"passwords.length", "passwords.admin_length", "passwords.name", "security.directory",
@@ -173,7 +173,7 @@ def check_notes_each_weak_value_with_its_fix():
 def the_manuals_recommended_values_are_noted_and_applied():
     page = manual.section("start/install.md#Recommended values")
     table = dict(re.findall(r"^\| `(\S+)` \| `(\S+)` \|", page, re.MULTILINE))
-    with contextlib.closing(Server()) as old:
+    with contextlib.closing(Server(has_old_defaults=True)) as old:
         def noted():
             found = ctl_json(old, "check", "recommended", "--strict")["findings"]
             return dict(re.search(r"set (\S+) (\S+);", f["fix"]).groups()
@@ -251,6 +251,7 @@ def a_large_login_is_not_parsed():
 
 
 @case
+@old_default(node, "messages.sender_per_minute")
 def a_looping_sender_is_bounded():
     node().add_users("alice", "bob", "carol")
     looping, other, desk = (

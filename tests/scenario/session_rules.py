@@ -11,7 +11,7 @@ from cases import case, expect
 from people import (answer_to, asked, bare, befriend, bodies, chat, close, condition,
                     fence, line, online, people, presence_of, presences, server, settled, state,
                     sync)
-from server import DOMAIN
+from server import DOMAIN, old_default
 from wire import CLIENT, SM, SM_NS, Wire, show, signed_in, stream_error
 
 
@@ -149,6 +149,7 @@ def csi_holds_and_flushes():
 
 
 @case
+@old_default(server, "roster.auto_accept")
 def csi_important_is_sent():
     """IQ, subscription, error, invitation, encryption go out at once."""
     a, b = people("alice", "bob")

@@ -10,6 +10,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 from cases import case, expect, wait_for
 from people import bare, befriend, close, online, server
+from server import old_default
 from sip import DIALOG, Agent, call, pidf, uri
 from sip_site import records, setting, sip_users, trunk
 
@@ -143,6 +144,7 @@ def compressed_list_with_a_bad_entry():
 
 
 @case
+@old_default(server, "roster.auto_accept")
 def lamps_by_number_and_policy():
     alice, bob, carol = (Agent(server(), name) for name in sip_users(server(), "a", "b", "c"))
     server().ctl("line", "add", "4712", "--user", alice.user)

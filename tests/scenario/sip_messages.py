@@ -10,7 +10,7 @@ import sys
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 from cases import case, expect, wait_for
-from server import DOMAIN, PASSWORD, Cluster
+from server import DOMAIN, PASSWORD, Cluster, old_default
 from sip import Agent, set_password
 from wire import CLIENT, Wire, show, signed_in
 
@@ -170,6 +170,7 @@ def refusals_reach_the_sender():
 
 
 @case
+@old_default(nodes, "roster.auto_accept")
 def the_sip_client_answers_a_subscription_request():
     nodes()[0].ctl("setting", "set", "sip.forward_subscription_requests", "true")
     for status, answer in ((200, "subscribed"), (603, "unsubscribed")):

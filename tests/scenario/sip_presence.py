@@ -11,6 +11,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 from cases import case, expect, wait_for
 from people import bare, befriend, close, online, presence_of, server
+from server import old_default
 from sip import PIDF, Agent, param, pidf, uri
 from sip_site import metric, records, setting, sip_users, trunk
 from wire import CLIENT
@@ -187,6 +188,7 @@ def subscribe_refusals_and_formats():
 
 
 @case
+@old_default(server, "roster.auto_accept")
 def roster_and_block_list_authorize():
     (alice,), (bob,) = agents("alice"), agents("bob")
     client = online(alice.user)
@@ -318,6 +320,7 @@ def watchers_in(notify):
 
 
 @case
+@old_default(server, "roster.auto_accept")
 def watcher_information():
     (alice, bob), (carol,) = agents("alice", "bob"), agents("carol")
     winfo = watching(alice, alice, event="presence.winfo")
@@ -364,6 +367,7 @@ def list_from_roster():
 
 
 @case
+@old_default(server, "roster.auto_accept")
 def list_in_request():
     """RFC 5367."""
     (alice, bob), (carol,) = agents("alice", "bob"), agents("carol")
@@ -410,6 +414,7 @@ def dialog_events():
 
 
 @case
+@old_default(server, "roster.auto_accept")
 def trunks_watch():
     """A gateway watches on its own behalf; any other trunk for whom it names."""
     (alice,) = agents("alice")

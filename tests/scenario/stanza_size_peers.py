@@ -14,7 +14,7 @@ from cases import case, expect
 from occupant import create, entered, hear, say, told
 from peers import peer, wait_drained
 from people import condition
-from server import Server
+from server import Server, old_default
 from wire import show, signed_in
 
 FITS_KIB, ABOVE_QUEUE_KIB, ABOVE_LOG_KIB = 880, 950, 1400
@@ -76,6 +76,7 @@ def presence_in_a_room_is_refused():
 
 
 @case
+@old_default(nodes, "roster.auto_accept")
 def a_subscription_request_is_refused():
     one, other = peered_clients()
     contact = other.jid.partition("/")[0]

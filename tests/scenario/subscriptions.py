@@ -8,10 +8,13 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 from cases import case, expect
 from people import (ROSTER, bare, befriend, close, condition, fence, online, people,
-                    presence_of, presences, push_of, roster, server, sync, with_settings)
+                    presence_of, presences, push_of, roster, server, shared_settings, sync,
+                    with_settings)
 from server import DOMAIN
 from temporary_watcher import DISCO, NODE, Watcher
 from wire import CLIENT, Wire, show, signed_in
+
+shared_settings["roster.auto_accept"] = "false"  # most cases are about the approval
 
 
 def subscribe(wire, name, kind="subscribe", inner=""):
@@ -442,6 +445,7 @@ def temporary_presence_follows_a_user_who_is_no_contact():
     a, b, c = people("alice", "bob", "carol")
     alice, bob, carol = Watcher(online(a)), online(b), online(c)
     info = f"<query xmlns='{DISCO}'/>"
+    server().ctl("setting", "set", "presence.temporary", "false")
     alice.request(bare(b))
     expect(NODE not in show(alice.wire.ask(info, to=DOMAIN)))
 

@@ -21,7 +21,7 @@ from provisioning import (
     uds_url,
     web_session,
 )
-from server import DOMAIN, PASSWORD, Server
+from server import DOMAIN, PASSWORD, Server, old_default
 from wire import signed_in
 
 PEOPLE = {
@@ -104,6 +104,7 @@ def discovery():
 
 
 @case
+@old_default(node, "uds.require_authentication")
 def bad_requests():
     for path, wanted in (
         ("clusterUser", 400),
@@ -121,6 +122,7 @@ def bad_requests():
 
 
 @case
+@old_default(node, "uds.require_authentication")
 def directory_search():
     for params, wanted in (
         ({"name": "van"}, ["Erin", "frank"]),
@@ -245,6 +247,7 @@ def axl_finds_users_through_the_index():
 
 
 @case
+@old_default(node, "uds.require_authentication")
 def the_setting_restricts_the_search():
     node().ctl("user", "role", "frank", "viewer")
     callers = (None, login_of("erin"), login_of("frank"))

@@ -19,7 +19,7 @@ import web_client as chat
 from browser import Browser
 from calendars import Graph
 from cases import case, expect, wait_for
-from server import DOMAIN, PASSWORD, Server
+from server import DOMAIN, PASSWORD, Server, old_default
 from web_client import MARKUP, PIXEL
 from wire import CLIENT, signed_in
 
@@ -110,8 +110,6 @@ def no_character_of_a_message_is_lost():
 @case
 def search_finds_colleagues_with_their_state():
     n1 = node()
-    for name in ("presence.temporary", "roster.auto_accept"):
-        n1.ctl("setting", "set", name, "true")
     carol, address = signed_in(n1, "carol"), f"carol@{DOMAIN}"
     n1.add_users("ivan")
     ivan = signed_in(n1, "ivan")
@@ -152,12 +150,12 @@ def search_finds_colleagues_with_their_state():
         ivan.until(lambda e: seen.append(e) or e.findtext(CLIENT + "body") == "last", 60)
         revealed = [e for e in seen if ALICE in e.get("from")]
         expect(not revealed, "a user who only wrote learnt that she is online")
-    n1.ctl("setting", "set", "roster.auto_accept", "false")
     for wire in (carol, ivan, bob):
         wire.leave()
 
 
 @case
+@old_default(node, "roster.auto_accept")
 def photos_notifications_requests_and_blocking():
     n1 = node()
     n1.add_users("gina", "hugo")

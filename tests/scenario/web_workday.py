@@ -40,7 +40,6 @@ def browser() -> Browser:
 @functools.cache
 def node() -> Server:
     n1: Server = started.enter_context(contextlib.closing(Server())).start()
-    n1.ctl("setting", "recommend")
     return n1
 
 

@@ -55,8 +55,9 @@ def befriend(node, one, other):
     for asker, granter, name in ((a, b, one), (b, a, other)):
         to = other if name == one else one
         asker.send(f"<presence type='subscribe' to='{to}@{DOMAIN}'/>")
-        granter.until(lambda e: e.get("type") == "subscribe")
-        granter.send(f"<presence type='subscribed' to='{name}@{DOMAIN}'/>")
+        if not node.approves_subscriptions():
+            granter.until(lambda e: e.get("type") == "subscribe")
+            granter.send(f"<presence type='subscribed' to='{name}@{DOMAIN}'/>")
         asker.until(lambda e: e.get("type") == "subscribed")
     a.leave()
     b.leave()

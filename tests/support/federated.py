@@ -34,12 +34,8 @@ class Presenced(Server):
         text = self.config.read_text()
         self.config.write_text(text.replace(f"domain: {DOMAIN}", f"domain: {self.domain}"))
 
-    def start(self):
-        self.start_blank()
-        if not self.is_formed:
-            self.ctl("cluster", "init", "--domain", self.domain)
-            self.is_formed = True
-        return self.wait_clients()
+    def form(self):
+        super().form(self.domain)
 
     def set(self, name, value):
         self.insist("setting", "set", name, value)

@@ -22,7 +22,7 @@ def word():
 
 
 def see_and_chat(one, other):
-    subscribe(one, other)
+    subscribe(one, other, is_federated=True)
     for sender, receiver in ((one, other), (other, one)):
         expect(roster(sender)[receiver.bare].get("subscription") == "both")
         text = word()
@@ -70,7 +70,7 @@ def notify_by_interest(publisher, contact):
     """The publisher is our user. The contact asked for tunes only, and has no subscription yet."""
     for node in (MOOD, TUNE):
         events.publish(publisher, node, last := word())
-    subscribe(publisher, contact)
+    subscribe(publisher, contact, is_federated=True)
     expect(wait_item(contact, last).get("to") == contact.jid)
     for node in (MOOD, TUNE):
         events.publish(publisher, node, last := word())

@@ -32,8 +32,7 @@ def cluster_for_faults(node_count, network):
         for _ in range(node_count):
             node = disk_faults.prepare_hang(cluster.fresh())
             node.start() if len(cluster.nodes) == 1 else node.join(cluster.nodes[0])
-        for name, value in (("archive.days", 1), ("replication.scrub_rate", "1GiB"),
-                            ("failover.hand_over_vote", "true")):
+        for name, value in (("archive.days", 1), ("replication.scrub_rate", "1GiB")):
             node.insist("setting", "set", name, value)
     except BaseException:
         cluster.close()

@@ -183,11 +183,13 @@ def peer(one, other):
     wait_state(other, one.name, "up")
 
 
-def subscribe(one, other):
-    """A mutual subscription of two clients with initial presence."""
+def subscribe(one, other, is_federated=False):
+    """A mutual subscription of two clients with initial presence. A request from a federated
+    domain is never approved automatically."""
     for asker, asked in ((one, other), (other, one)):
         source, target = asker.jid.partition("/")[0], asked.jid.partition("/")[0]
         asker.send(f"<presence to='{target}' type='subscribe'/>")
-        asked.until(lambda e, jid=source: e.get("type") == "subscribe" and e.get("from") == jid)
-        asked.send(f"<presence to='{source}' type='subscribed'/>")
+        if is_federated or not asked.server.approves_subscriptions():
+            asked.until(lambda e, jid=source: e.get("type") == "subscribe" and e.get("from") == jid)
+            asked.send(f"<presence to='{source}' type='subscribed'/>")
         asker.until(lambda e, jid=asked.jid: e.tag.endswith("presence") and e.get("from") == jid)

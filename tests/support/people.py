@@ -12,11 +12,12 @@ ROSTER = "{jabber:iq:roster}"
 STATE = "http://jabber.org/protocol/chatstates"
 ERROR = "{urn:ietf:params:xml:ns:xmpp-stanzas}"
 shared = []
+shared_settings = {}  # what a script changes of the manual's settings, before its first case
 
 
 def server():
     if not shared:
-        shared.append(Server().start())
+        shared.append(Server(settings=shared_settings).start())
     return shared[0]
 
 
@@ -170,5 +171,4 @@ def with_settings(values, run):
     try:
         run()
     finally:
-        for name in values:
-            server().ctl("setting", "set", name, "--default")
+        server().reset(*values)

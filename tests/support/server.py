@@ -4,6 +4,7 @@ address, so that every port can be the default one and tests run side by side.
 
 PRESENCED_BUILD=FOLDER runs the programs of another build than build/release.
 """
+import contextlib
 import json
 import os
 import random
@@ -15,7 +16,8 @@ import tempfile
 import time
 from pathlib import Path
 
-from cases import Skip, at_end, expect, wait_for
+import manual_values
+from cases import Skip, TimedOut, at_end, expect, wait_ready
 from node_process import SANITIZER_CODES, SANITIZER_OPTIONS, NodeProcess
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -27,6 +29,7 @@ ADMIN_PORT = 9443
 FAKETIME = "/usr/lib/x86_64-linux-gnu/faketime/libfaketimeMT.so.1"
 PORTS = (5222, 5223, 5443, ADMIN_PORT, 7500)
 WEB_PORTS = (8443, 6972)
+STARTING_REASONS = ("starting up", "waiting for the cluster's data", "no leader")
 unclosed = []  # every Server until its close()
 
 
@@ -69,10 +72,14 @@ class Server:
     """One node and its data. start() forms the cluster on first use; join() makes the node one
     of another's cluster. Nodes with the same pki trust the same clients. With a network
     (network.py) the node is in a namespace of it, else on loopback. With a clock it can be told
-    another time than it is. With disk_mib its data is on a disk of that size."""
+    another time than it is. With disk_mib its data is on a disk of that size.
+
+    A new cluster gets the manual's settings (manual_values.py), and `settings` replaces some of
+    them. With has_old_defaults it gets only `settings`, like a cluster that was upgraded."""
 
     def __init__(self, preset="release", name="n1", pki=None, role="full", extra="",
-                 network=None, has_clock=False, disk_mib=0, passes_time=False):
+                 network=None, has_clock=False, disk_mib=0, passes_time=False, settings=None,
+                 has_old_defaults=False):
         self.build = Path(os.environ.get("PRESENCED_BUILD", ROOT / "build" / preset))
         self.preset, self.name, self.role = preset, name, role
         self.folder = Path(tempfile.mkdtemp(prefix="presenced-"))
@@ -85,6 +92,7 @@ class Server:
         self.is_serving = False
         self.program = "presenced"
         self.is_formed = False
+        self.settings, self.has_old_defaults = settings or {}, has_old_defaults
         self.environment = dict(SANITIZER_OPTIONS)
         self.passed_s = 0
         if has_clock or passes_time:
@@ -195,7 +203,8 @@ tls:
         while not self.has_socket() or self.ctl("cluster", "status", may_fail=True).returncode == 3:
             expect(self.process.poll() is None, "presenced ended with", self.process.poll(),
                    self.tail())
-            expect(time.monotonic() < deadline, "presenced does not answer", self.tail())
+            if time.monotonic() > deadline:
+                raise TimedOut(f"presenced does not answer {self.tail()}")
             time.sleep(0.02)
         return self
 
@@ -208,23 +217,67 @@ tls:
         """Starts and waits until clients are served."""
         self.start_blank()
         if not self.is_formed:
-            self.ctl("cluster", "init", "--domain", DOMAIN)
-            self.is_formed = True
+            self.form()
         return self.wait_clients()
 
+    def form(self, domain=DOMAIN):
+        """Creates a cluster on this running node, and gives it its first settings."""
+        self.ctl("cluster", "init", "--domain", domain)
+        self.is_formed = True
+        if values := self.first_settings():
+            self.insist("config", "apply", "-f", "-", "--yes",
+                        stdin=json.dumps({"settings": values}))
+
+    def first_settings(self):
+        manual = {} if self.has_old_defaults else manual_values.values_for(self.build)
+        return manual | self.settings
+
+    def approves_subscriptions(self):
+        """Whether the cluster approves a colleague's subscription request without asking."""
+        answer = self.ctl("setting", "get", "roster.auto_accept", "-o", "json")
+        return json.loads(answer.stdout)["value"] == "true"
+
+    def reset(self, *names):
+        """Gives these settings the values that a new cluster of this node has."""
+        for name in names:
+            self.insist("setting", "set", name, self.first_settings().get(name, "--default"))
+
     def join(self, other):
-        """Starts as a new node of another one's cluster."""
+        """Starts as a new node of another one's cluster, and waits until that node has its health
+        report."""
         self.start_blank()
         token = other.insist("node", "token").stdout.strip()
         self.insist("node", "join", other.address, "--token", "-", stdin=token)
         self.is_formed = True
-        return self if self.role == "witness" else self.wait_clients()
+        if self.role != "witness":
+            self.wait_clients()
+        wait_ready(f"health report of {self.name} on {other.name}",
+                   lambda: other.has_report_of(self), START_LIMIT_S)
+        return self
+
+    def has_report_of(self, node):
+        """Whether the node's last health report is from after its start. `cluster status` shows
+        that report, which can be a second old."""
+        status = self.ctl("cluster", "status", "-o", "json", may_fail=True).stdout
+        return any(row["name"] == node.name and int(row.get("heardUs", 0))
+                   and not row.get("reason", "").startswith(STARTING_REASONS)
+                   for row in json.loads(status or "{}").get("nodes", []))
+
+    def flush(self):
+        """Writes all that is committed to this node's state database. Without a quorum, a killed
+        node starts from its last flushed state."""
+        self.ctl("cluster", "status", "--consistent", may_fail=True)
+        backup, passphrase = self.folder / "flush.backup", self.folder / "flush.passphrase"
+        passphrase.write_text("correct horse\n")
+        self.ctl("cluster", "backup", backup, "--passphrase-file", passphrase)  # it flushes
+        backup.unlink()
 
     def wait_clients(self):
         deadline = time.monotonic() + START_LIMIT_S
         while not (self.serves() and self.answers()):
-            expect(self.process.poll() is None and time.monotonic() < deadline,
-                   "nobody listens", self.tail())
+            expect(self.process.poll() is None, "nobody listens", self.tail())
+            if time.monotonic() > deadline:
+                raise TimedOut(f"nobody listens {self.tail()}")
             time.sleep(0.02)
         return self
 
@@ -277,7 +330,7 @@ tls:
             expect(answer.returncode == 0 or is_temporary, "presencectl",
                    *arguments, "ended with", answer.returncode, answer.stdout, answer.stderr)
             return answer.returncode == 0 and answer
-        return wait_for(f"leader for presencectl {arguments[0]}", done, START_LIMIT_S)
+        return wait_ready(f"leader for presencectl {arguments[0]}", done, START_LIMIT_S)
 
     def add_users(self, *names):
         rows = "".join(f"{n},{PASSWORD.format(n)}\n" for n in names)
@@ -328,6 +381,24 @@ tls:
             shutil.rmtree(self.folder, ignore_errors=True)
         expect(not (self.process and self.process.fault), self.name, "ended with", code)
         return code
+
+
+@contextlib.contextmanager
+def old_default(nodes_of, *names):
+    """Decorates a case that needs the built-in default of these settings, not the manual's value.
+    nodes_of() returns a node, or one node of each cluster, or a Cluster."""
+    found = nodes_of()
+    if isinstance(found, Cluster):
+        found = found.living()[0]
+    nodes = [found] if isinstance(found, Server) else found
+    for node in nodes:
+        for name in names:
+            node.insist("setting", "set", name, "--default")
+    try:
+        yield
+    finally:
+        for node in nodes:
+            node.reset(*names)
 
 
 def close_all(nodes):
@@ -382,7 +453,7 @@ class Cluster:
             names = {tuple(n["name"] for n in self.status(node)["nodes"] if n.get("isLeader"))
                      for node in self.living()}
             return [n for n in self.living() if names == {(n.name,)}]
-        return wait_for("leader", agreed, START_LIMIT_S)[-1]
+        return wait_ready("leader", agreed, START_LIMIT_S)[-1]
 
     def followers(self):
         leader = self.leader()
@@ -390,9 +461,9 @@ class Cluster:
 
     def wait_well(self, limit_s=START_LIMIT_S):
         """Until every living node says that all is well, and knows all that was done before."""
-        wait_for("cluster that is well",
-                 lambda: all(n.ctl("cluster", "status", "--consistent", may_fail=True).returncode
-                             == 0 for n in self.living()), limit_s)
+        wait_ready("cluster that is well",
+                   lambda: all(n.ctl("cluster", "status", "--consistent", may_fail=True).returncode
+                               == 0 for n in self.living()), limit_s)
 
     def close(self):
         close_all(self.nodes)

@@ -56,4 +56,4 @@ def setting(node, name, value):
     try:
         yield
     finally:
-        node.ctl("setting", "set", name, "--default")
+        node.reset(name)
