@@ -236,6 +236,7 @@ static const struct summary_row summary_rows[] = {
     {"UserService/SetPassword", NULL, "set", "set", " the password[ of {@user}]"},
     {"UserService/SetRole", NULL, "set", "set", " the role[ of {@user}][ to {role}]"},
     {"UserService/Trace", NULL, "trace", "traced", " the messages[ of {subject}]"},
+    {"XMPP/changePassword", NULL, "change", "changed", " the password[ of {@}]"},
 };
 
 /* For the methods of all object kinds. % is the kind's title. */

@@ -78,6 +78,8 @@ static const struct stream_channel_lower xmppclient_lower = {.answered = xmppcli
                                                              .shut = xmppclient_shut,
                                                              .released = xmppclient_released};
 
+static bool xmppclient_uses_token; /* for the streams that are opened from now on */
+
 /* Opens an authenticated stream that has no session yet. */
 static inline void xmppclient_open(struct xmppclient *c, struct imworld *w, const char *user)
 {
@@ -87,6 +89,7 @@ static inline void xmppclient_open(struct xmppclient *c, struct imworld *w, cons
     *c = (struct xmppclient){.w = w};
     (void)snprintf(c->user, sizeof(c->user), "%s@" IMWORLD_DOMAIN, user);
     const struct xmpp_session_client client = {.user = span_text(c->user),
+                                               .is_password_login = !xmppclient_uses_token,
                                                .lang = SPAN("en"),
                                                .address = SPAN("127.0.0.1:1"),
                                                .tls = SPAN("TLSv1.3"),

@@ -196,6 +196,12 @@ bool c2s_sasl_is_sso(const struct c2s_sasl *s)
     return s->is_sso;
 }
 
+bool c2s_sasl_is_password_login(const struct c2s_sasl *s)
+{
+    return s->exchange.asked == SASL_EXCHANGE_NEED_CREDENTIALS ||
+           s->exchange.asked == SASL_EXCHANGE_NEED_PLAIN_CHECK;
+}
+
 /* Reports the attempt's outcome, once. account: NULL if the name is nobody's. */
 static void c2s_sasl_report(struct c2s_sasl *s, enum login_reason reason, const char *account,
                             const char *why)

@@ -89,3 +89,6 @@ uint64_t c2s_sasl_login_index(const struct c2s_sasl *s);
 
 /* After a success: whether the client's token comes from a single sign-on login. */
 bool c2s_sasl_is_sso(const struct c2s_sasl *s);
+
+/* After a success: whether the client has proved its password, by SCRAM or PLAIN. */
+bool c2s_sasl_is_password_login(const struct c2s_sasl *s);

@@ -73,11 +73,12 @@ struct xmpp_session {
     struct im *im;
     struct im_worker *worker;
     struct stream_channel *channel;
-    char *user;           /* bare JID */
-    char *lang;           /* of the stream; "" if not given */
-    uint64_t login_index; /* for read_is_login_outdated() */
-    uint64_t archive_tag; /* read_archive_id_tag() */
-    bool is_sso;          /* logged in by single sign-on */
+    char *user;             /* bare JID */
+    char *lang;             /* of the stream; "" if not given */
+    uint64_t login_index;   /* for read_is_login_outdated() */
+    uint64_t archive_tag;   /* read_archive_id_tag() */
+    bool is_sso;            /* logged in by single sign-on */
+    bool is_password_login; /* not by a token or a certificate */
     char *address, *tls;
     const char *transport;
     char *failover_target; /* failover target as host:port; kept until sent to the client */

@@ -160,6 +160,22 @@ static void plan_user(struct adhoc_admin_plan *plan, struct span user)
     plan_call(plan, API("UserService", "Get"), request, &admin__user__descriptor);
 }
 
+/* A token must not yield a password that opens the console or these commands. So after a token
+ * login, the account is read first, and one with a role is refused. */
+static void plan_new_password(struct adhoc_admin_plan *plan, struct span user)
+{
+    if (plan->is_token_login)
+        plan_user(plan, user);
+    plan_password(plan, user);
+}
+
+static void plan_check_role(struct adhoc_admin_plan *plan, const void *answer)
+{
+    const Admin__User *user = answer;
+    if (plan->is_token_login && user->role[0])
+        plan->fault = "log in with your password to set the password of a user with a role";
+}
+
 static void plan_sessions(struct adhoc_admin_plan *plan, struct span user)
 {
     Admin__ListSessionsRequest *request = REQUEST(plan, list_sessions_request);
@@ -239,7 +255,7 @@ static const struct adhoc_admin admin_commands[] = {
     {ADMIN_NODE("get-user-password"), "Get a user's password", 0, 0, NULL, NULL,
      "passwords are not stored; set a new one"},
     {ADMIN_NODE("change-user-password"), "Change a user's password",
-     FIELD_USER | FIELD_PASSWORD, 0, plan_password, NULL, NULL},
+     FIELD_USER | FIELD_PASSWORD, 0, plan_new_password, plan_check_role, NULL},
     {ADMIN_NODE("get-user-roster"), "Show users' contacts", FIELD_USERS, 0, plan_roster,
      adhoc_result_roster, NULL},
     {ADMIN_NODE("get-user-lastlogin"), "Show users' last login", FIELD_USERS, 0,

@@ -26,6 +26,7 @@ struct adhoc_admin_plan {
     struct arena *arena;
     const struct xml_node *form; /* NULL if the command has no form */
     int detail;                  /* variant, where several rows share an implementation */
+    bool is_token_login;         /* the administrator has not logged in with a password */
     uint32_t max;                /* maximum list length */
     struct adhoc_admin_call calls[ADHOC_ADMIN_CALLS_MAX];
     size_t call_count;

@@ -4,6 +4,8 @@
 #include <openssl/crypto.h>
 #include <stdlib.h>
 
+#include "admin/access/audit_trail.h"
+#include "admin/admin_local_call.h"
 #include "base/event/pool.h"
 #include "base/sys/entropy.h"
 #include "base/util/arena.h"
@@ -15,6 +17,7 @@
 #include "cluster/services/directory/directory_password.h"
 #include "node/auth/auth_account.h"
 #include "node/im/core/im.h"
+#include "node/im/core/session_state.h"
 #include "node/xmpp/core/xmpp_iq.h"
 #include "node/xmpp/core/xmpp_session_state.h"
 #include "node/xmpp/iq/iq_command.h"
@@ -75,6 +78,30 @@ static void account_change_fail(const struct iq_account_change *change,
     session_handled(s, change->n);
 }
 
+/* Writes the log line and the audit record of a change. Refusals count as those of an
+ * unauthenticated caller, whose records are rate-limited. */
+static void account_audit(const struct xmpp_session *f, enum rpc_status status,
+                          const char *message)
+{
+    const enum rpc_role role =
+        status == RPC_STATUS_PERMISSION_DENIED ? RPC_ROLE_ANYONE : RPC_ROLE_UNSET;
+    const struct audit_trail_event event = {.operation = "XMPP/changePassword",
+                                            .caller = iq_command_caller(f, role),
+                                            .users = f->user,
+                                            .status = status,
+                                            .message = message};
+    if (f->admin)
+        admin_local_call_record(f->admin, &event);
+}
+
+static void account_change_done(struct session *s, struct span ticket, int rc,
+                                const Store__Result *result)
+{
+    if (!xmpp_iq_is_done(rc, result) && s->frontend)
+        account_audit(s->arg, RPC_STATUS_ABORTED, "the store did not take the new password");
+    xmpp_iq_done(s, ticket, rc, result);
+}
+
 static void account_change_put(struct iq_account_change *change)
 {
     struct session *s = change->xmpp->session;
@@ -85,7 +112,9 @@ static void account_change_put(struct iq_account_change *change)
     put.user = arena_text(&arena, session_user(s));
     put.verifiers = change->set.pointers;
     put.n_verifiers = change->set.count;
-    session_put_user(s, change->n, &put, strbuf_span(&change->ticket), xmpp_iq_done);
+    /* Before the commit, because a session that ends meanwhile gets no result. */
+    account_audit(change->xmpp, RPC_STATUS_OK, NULL);
+    session_put_user(s, change->n, &put, strbuf_span(&change->ticket), account_change_done);
 }
 
 static void account_change_derived(struct message *message, void *owner)
@@ -120,6 +149,13 @@ static void account_change_start(struct xmpp_iq *iq, struct span password)
                           &account) == 1 &&
         account.uses_ldap) {
         xmpp_iq_fail(iq, STANZA_ERROR_NOT_ALLOWED); /* LDAP manages the password */
+        return;
+    }
+    if (!f->is_password_login) {
+        const char *reason = "Log in with your current password to change it";
+        account_audit(f, RPC_STATUS_PERMISSION_DENIED, "the login did not use the password");
+        xmpp_iq_fail_with(iq,
+                          stanza_error_node(iq->arena, STANZA_ERROR_NOT_AUTHORIZED, reason));
         return;
     }
     directory_password_settings(xmpp_iq_view(iq), f->user, &settings);

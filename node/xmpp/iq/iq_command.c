@@ -109,7 +109,10 @@ static void command_answered(struct admin_local_call *q, void *owner)
     }
     adhoc_admin_show(&run->plan, answer);
     run->next++;
-    command_continue(run);
+    if (run->plan.fault)
+        command_finish(run, span_text(run->plan.fault));
+    else
+        command_continue(run);
 }
 
 void iq_command_cancel(struct xmpp_session *f, bool has_session)
@@ -139,6 +142,19 @@ static void command_wipe_form(const struct xml_node *form)
     }
 }
 
+struct rpc_caller iq_command_caller(const struct xmpp_session *f, enum rpc_role role)
+{
+    struct rpc_caller caller = {.role = role};
+    const char *port = strrchr(f->address, ':');
+
+    (void)snprintf(
+        caller.name, sizeof(caller.name), "%.*s",
+        SPAN_ARG(utf8_cut(session_info_address(f->session), RPC_CALL_NAME_SIZE - 1)));
+    (void)snprintf(caller.address, sizeof(caller.address), "%.*s",
+                   port ? (int)(port - f->address) : 0, f->address);
+    return caller;
+}
+
 static struct iq_command_run *command_run_new(struct xmpp_iq *iq, enum rpc_role role)
 {
     struct xmpp_session *f = iq->xmpp;
@@ -146,13 +162,7 @@ static struct iq_command_run *command_run_new(struct xmpp_iq *iq, enum rpc_role 
     run->inquiry.home = im_worker_loop(f->worker);
     run->inquiry.answered = command_answered;
     run->inquiry.dropped = command_dropped;
-    run->inquiry.caller.role = role;
-    (void)snprintf(
-        run->inquiry.caller.name, sizeof(run->inquiry.caller.name), "%.*s",
-        SPAN_ARG(utf8_cut(session_info_address(f->session), RPC_CALL_NAME_SIZE - 1)));
-    const char *port = strrchr(f->address, ':');
-    (void)snprintf(run->inquiry.caller.address, sizeof(run->inquiry.caller.address), "%.*s",
-                   port ? (int)(port - f->address) : 0, f->address);
+    run->inquiry.caller = iq_command_caller(f, role);
     run->xmpp = f;
     run->n = iq->n;
     run->plan.arena = &run->arena;
@@ -169,6 +179,7 @@ static void command_start(struct xmpp_iq *iq, const struct adhoc *adhoc,
     run->adhoc.node = arena_copy(&run->arena, adhoc->node);
     run->adhoc.session_id = arena_copy(&run->arena, adhoc->session_id);
     run->plan.command = command;
+    run->plan.is_token_login = !iq->xmpp->is_password_login;
     if (adhoc->form) {
         run->plan.form = xml_node_copy(&run->arena, adhoc->form);
         command_wipe_form(adhoc->form);

@@ -7,7 +7,7 @@
 
 #include <stdbool.h>
 
-#include "proto/rpc/rpc_table.h"
+#include "proto/rpc/rpc_call.h"
 #include "proto/xml/xml_node.h"
 
 struct xmpp_session;
@@ -29,3 +29,6 @@ void iq_command_list(struct xmpp_iq *iq);
 /* Cancels the stream's command: the current call completes and no further call is made.
  * has_session: the session continues and is notified. */
 void iq_command_cancel(struct xmpp_session *f, bool has_session);
+
+/* The user of a bound stream, as the audit trail and the admin API name a caller. */
+struct rpc_caller iq_command_caller(const struct xmpp_session *f, enum rpc_role role);

@@ -26,6 +26,7 @@ struct xmpp_session_client {
     struct span user;                    /* normalized bare JID */
     uint64_t login_index;                /* for read_is_login_outdated() */
     bool is_sso;                         /* logged in by single sign-on */
+    bool is_password_login;              /* not by a token or a certificate */
     struct span lang;                    /* xml:lang of the stream, or SPAN_NONE */
     struct span address;                 /* of the client: "192.0.2.1:50000" */
     struct span tls;                     /* "TLSv1.3" */

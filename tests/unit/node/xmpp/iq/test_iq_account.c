@@ -117,6 +117,19 @@ static void each_request_gets_the_expected_response(void **state)
     assert_int_equal(stored_iterations("x", &is_it), 0);
 }
 
+static void a_token_login_sets_no_password(void **state)
+{
+    bool is_it;
+    (void)state;
+    xmppclient_uses_token = true;
+    xmppclient_sign_in(&phone, &world, "alice", "phone");
+    xmppclient_uses_token = false;
+    xmppclient_send(&phone, "<iq type='set' id='p'>" CHANGE("alice", "first") "</iq>");
+    xmppclient_wants(&phone, "<not-authorized ");
+    xmppclient_settle(&phone);
+    assert_int_equal(stored_iterations("first", &is_it), 0);
+}
+
 /* The requesting stream stays open; the user's other streams are closed. */
 static void a_new_password_closes_other_streams(void **state)
 {
@@ -222,6 +235,7 @@ int main(void)
 #define ROW(f) cmocka_unit_test_setup_teardown(f, account_setup, account_teardown)
     const struct CMUnitTest tests[] = {
         ROW(each_request_gets_the_expected_response),
+        ROW(a_token_login_sets_no_password),
         ROW(a_new_password_closes_other_streams),
         ROW(later_writes_wait_for_the_password_change),
         ROW(a_busy_pool_refuses),
