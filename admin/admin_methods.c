@@ -57,6 +57,7 @@
 #include "admin/users/admin_xep0227.h"
 #include "admin/users/partial_restore.h"
 #include "admin/users/retraction_steps.h"
+#include "admin/users/room_check.h"
 #include "cluster/services/backup/backup_module.h"
 #include "cluster/services/backup/upload_repair.h"
 #include "cluster/services/backup/upload_restore.h"
@@ -105,6 +106,7 @@ static const struct services_module *const modules[] = {
     &admin_archive_module,
     &admin_retention_module,
     &admin_room_module,
+    &room_check_module,
     &admin_sessions_module,
     &admin_setting_module,
     &admin_check_module,

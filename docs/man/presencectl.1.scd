@@ -304,6 +304,10 @@ verbs, _COMMAND_ *--help* a command's options, and *--help-all* every command.
 *room affiliate* _ROOM_ _USER_ _owner_|_admin_|_member_|_none_|_outcast_
 	Set a user's affiliation, for example to give a room a new owner. An outcast is banned.
 
+*room enable-archives* [--dry-run] [--yes]
+	Turn on the archive of every persistent room that has none, and print those rooms.
+	*check rooms* counts them.
+
 *room remove* _ROOM_ [--yes]
 	Remove all occupants, and delete the room and its archive. For 31 days, the name of a
 	persistent room is then refused to joins with _gone_; *room add* can use it at once. Refused

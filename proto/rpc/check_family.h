@@ -7,10 +7,13 @@
 
 #include "base/util/macros.h"
 
+/* Its notes may describe an owner's choice, so `check --strict` accepts them. */
+#define CHECK_FAMILY_ROOMS "rooms"
+
 enum {
     CHECK_FAMILY_LOCAL_S = 60,   /* reads only the node's own memory and files */
     CHECK_FAMILY_REMOTE_S = 300, /* writes to the disk, or contacts a server */
-    CHECK_FAMILY_SCAN_S = 3600,  /* reads every user */
+    CHECK_FAMILY_SCAN_S = 3600,  /* reads every user or room */
 };
 
 struct check_family {
@@ -42,6 +45,7 @@ static inline const struct check_family *check_family_at(size_t n)
         {"audit", "Sending the audit trail to syslog", false, CHECK_FAMILY_LOCAL_S},
         {"feed", "Feeds of the compliance record to PostgreSQL", true, CHECK_FAMILY_LOCAL_S},
         {"users", "Names that two users share, also across peers", true, CHECK_FAMILY_SCAN_S},
+        {CHECK_FAMILY_ROOMS, "Persistent rooms without an archive", true, CHECK_FAMILY_SCAN_S},
         {"passwords", "The password policy", true, CHECK_FAMILY_REMOTE_S},
         {"security", "Values that are weaker than those of setup --secure", false,
          CHECK_FAMILY_REMOTE_S},

@@ -384,11 +384,13 @@ def room_is_left_before_the_destroy_result():
 
 
 @case
-def room_logging_is_archiving():
+def room_logging_turns_the_archive_on_but_not_off():
     owner = online(people("owner")[0])
     room = create(owner)
     sync(owner)
-    for logging, archiving, code in ((0, 1, 171), (0, 1, 170), (1, 0, 171), (1, 0, 170)):
+    answers(configure(owner, room, enablelogging=0, enablearchiving=1), DONE)
+    expect(not any(171 in codes(stanza) for stanza in sync(owner)), "the archive is off")
+    for logging, archiving, code in ((0, 0, 171), (0, 1, 170), (1, 0, 171), (1, 0, 170)):
         answers(configure(owner, room, enablelogging=logging, enablearchiving=archiving), DONE)
         expect(code in codes(owner.until(codes)), "no status", code)
         found = fields(owner.ask(f"<query xmlns='{MUC}#owner'/>", to=room))

@@ -16,6 +16,7 @@ from occupant import (
     SERVICE,
     codes,
     configure,
+    create,
     enter,
     entered,
     hear,
@@ -122,6 +123,50 @@ def every_option_reaches_the_form_and_the_occupants():
     expect_options(wire, room, but=["name"])
     expect("hunter2" not in json.dumps([shown, ctl_json(server(), "audit")]), "the password shows")
     expect(not ctl_json(server(), "room", "update", room, "--no-password")["hasPassword"])
+
+
+def expect_archived(wire, room, reader):
+    say(wire, room, "for the absent")
+    hear(wire, room, "for the absent")
+    ctl("room", "affiliate", room, reader, "member")
+    history = entered(online(reader), room, "Reader").history
+    expect(bodies(history) == ["for the absent"], "history:", bodies(history))
+
+
+@case
+def groups_without_public_logging_keep_their_messages():
+    owner, reader = people("owner", "reader")
+    wire = online(owner)
+    group = {"persistentroom": 1, "membersonly": 1, "publicroom": 0, "whois": "anyone"}
+    gajim, monal = {"enablelogging": "false", "enablearchiving": "true"}, {"enablelogging": 0}
+    # Monal can also send the other fields of the server's form back.
+    for options in (gajim, monal, monal | {"enablearchiving": 1}):
+        expect_archived(wire, create(wire, **group, **options), reader)
+
+
+@case
+def check_counts_the_rooms_without_an_archive_and_names_the_repair():
+    def finding():
+        (found,) = ctl_json(server(), "check", "rooms", "--strict")["findings"]
+        return found
+
+    ctl("room", "enable-archives")  # the rooms of other cases
+    expect(not finding()["isNote"], finding())
+    owner, reader = people("owner", "reader")
+    wire = online(owner)
+    rooms = sorted(create(wire, persistentroom=1, enablearchiving=0, roomname="A") for _ in "12")
+    temporary = create(wire, persistentroom=0, enablearchiving=0)
+    create(wire, persistentroom=1)
+    expect(ctl_json(server(), "room", "enable-archives", "--dry-run")["rooms"] == rooms)
+    note = finding()
+    expect(note["isNote"] and note["seen"].startswith("2 persistent rooms have no archive"), note)
+    printed = ctl(*note["fix"].split(";")[0].split()[1:]).stdout
+    expect(printed == "".join(f"{room} is archived now\n" for room in rooms), printed)
+    expect(not finding()["isNote"], finding())
+    expect(form_of(wire, temporary)["enablearchiving"] == "0", "a temporary room has changed")
+    for room in rooms:
+        expect(form_of(wire, room)["roomname"] == "A", "another option has changed")
+        expect_archived(wire, room, reader)
 
 
 @case

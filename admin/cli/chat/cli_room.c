@@ -318,6 +318,92 @@ static int cli_room_affiliate(struct cli_command *command)
     return room_call(command, CLI_REQUEST(RoomService_Affiliate, &request));
 }
 
+/* ---- room enable-archives --------------------------------------------------------------- */
+
+/* Adds the room to the list if its archive is off. Returns an exit code. */
+static int room_note_unarchived(struct cli_command *command, char *name, json_t *rooms)
+{
+    Admin__GetRoomRequest request = ADMIN__GET_ROOM_REQUEST__INIT;
+    int exit_code = CLI_EXIT_OK;
+
+    request.room = name;
+    request.page_size = 1;
+    CLEANUP(cli_command_release)
+    Admin__Room *room = CLI_CALL(command, RoomService_Get, &request, &exit_code);
+    if (room && room->options && !room->options->archived)
+        (void)json_array_append_new(rooms, json_string(name));
+    return exit_code;
+}
+
+/* Lists the persistent rooms whose archive is off. Returns an exit code. */
+static int room_find_unarchived(struct cli_command *command, json_t *rooms)
+{
+    Admin__ListRoomsRequest request = ADMIN__LIST_ROOMS_REQUEST__INIT;
+    CLEANUP(arena_done) struct arena arena = {0};
+    int exit_code = CLI_EXIT_OK;
+
+    request.page_size = ROOM_PAGE_SIZE;
+    do {
+        CLEANUP(cli_command_release)
+        Admin__ListRoomsResponse *page =
+            CLI_CALL(command, RoomService_List, &request, &exit_code);
+        if (!page)
+            break;
+        for (size_t i = 0; exit_code == CLI_EXIT_OK && i < page->n_rooms; i++)
+            if (page->rooms[i]->is_persistent)
+                exit_code = room_note_unarchived(command, page->rooms[i]->room, rooms);
+        request.page_token = arena_text(&arena, span_text(page->next_page_token));
+    } while (exit_code == CLI_EXIT_OK && request.page_token[0]);
+    return exit_code;
+}
+
+static int room_enable_archive(struct cli_command *command, const char *name)
+{
+    Admin__UpdateRoomRequest request = ADMIN__UPDATE_ROOM_REQUEST__INIT;
+    Admin__RoomOptions options = ADMIN__ROOM_OPTIONS__INIT;
+    char *field = UNCONST("archived");
+    int exit_code = CLI_EXIT_OK;
+
+    options.archived = true;
+    request.room = UNCONST(name);
+    request.options = &options;
+    request.fields = &field;
+    request.n_fields = 1;
+    CLEANUP(cli_command_release)
+    Admin__Room *room = CLI_CALL(command, RoomService_Update, &request, &exit_code);
+    return room ? CLI_EXIT_OK : exit_code;
+}
+
+static int cli_room_enable_archives(struct cli_command *command)
+{
+    const bool is_text = command->format == CLI_TABLE || command->format == CLI_WIDE;
+    const bool is_dry_run = cli_command_flag(command, "dry-run") != NULL;
+    json_t *rooms = json_array();
+    int exit_code = room_find_unarchived(command, rooms);
+
+    if (exit_code == CLI_EXIT_OK && !is_dry_run && json_array_size(rooms) > 0)
+        exit_code = cli_command_ask(command, "this also archives the rooms whose owners have "
+                                             "turned the archive off on purpose");
+    for (size_t i = 0; exit_code == CLI_EXIT_OK && i < json_array_size(rooms); i++) {
+        const char *name = json_string_value(json_array_get(rooms, i));
+        if (!is_dry_run)
+            exit_code = room_enable_archive(command, name);
+        if (exit_code == CLI_EXIT_OK && is_text)
+            cli_output_line("%s %s", name, is_dry_run ? "has no archive" : "is archived now");
+    }
+    if (exit_code == CLI_EXIT_OK && !is_text)
+        cli_output_json(json_pack("{sO}", "rooms", rooms), command->format);
+    else if (exit_code == CLI_EXIT_OK && json_array_size(rooms) == 0)
+        (void)puts("no persistent room has its archive turned off");
+    json_decref(rooms);
+    return exit_code;
+}
+
+static const struct cli_flag room_enable_archives_flags[] = {
+    {"dry-run", NULL, "List the rooms; change nothing.", NULL},
+    {0},
+};
+
 /* ---- room remove ------------------------------------------------------------------------ */
 
 static int cli_room_destroy(struct cli_command *command)
@@ -358,6 +444,9 @@ static const struct cli_verb room_verbs[] = {
      .run = cli_room_show},
     {"room", "affiliate", "ROOM USER owner|admin|member|none|outcast",
      "Set a user's affiliation with a room.", 0, 3, 3, .run = cli_room_affiliate},
+    {"room", "enable-archives", "[--dry-run] [--yes]",
+     "Turn on the archive of every persistent room.", CLI_OPTION_YES, 0, 0,
+     .run = cli_room_enable_archives, .flags = room_enable_archives_flags},
     {"room", "remove", "ROOM [--yes]", "Remove a room and its archive.", CLI_OPTION_YES, 1, 1,
      .run = cli_room_destroy},
     {"room", "destroy", "ROOM [--yes]", "The same as room remove.",

@@ -83,8 +83,10 @@ static int cli_check_run(struct cli_command *command)
     size_t counts[4] = {0}, note_count = 0;
     for (size_t i = 0; i < answer->n_findings; i++) {
         counts[(unsigned)answer->findings[i]->state & 3]++;
+        const char *family = answer->findings[i]->family;
         note_count += answer->findings[i]->is_note &&
-                      strcmp(answer->findings[i]->family, SETUP_VALUES_RECOMMENDED_FAMILY) != 0;
+                      strcmp(family, SETUP_VALUES_RECOMMENDED_FAMILY) != 0 &&
+                      strcmp(family, CHECK_FAMILY_ROOMS) != 0;
     }
     if (!cli_command_print(command, answer)) {
         check_print(command, answer);

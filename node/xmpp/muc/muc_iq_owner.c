@@ -85,10 +85,12 @@ void muc_iq_owner_take(struct arena *arena, const struct muc_config *given,
     for (size_t i = 0; i < COUNT_OF(switches); i++)
         if (given->fields & switches[i].field)
             *switches[i].option = switches[i].value;
-    /* Two fields set this option and clients submit both, so the one that differs wins. */
-    if (((given->fields & MUC_CONFIG_HAS_IS_ARCHIVED) && given->is_archived == c->is_passing) ||
-        ((given->fields & MUC_CONFIG_HAS_IS_LOGGED) && given->is_logged == c->is_passing))
-        c->is_passing = !c->is_passing;
+    /* In XEP-0045, enablelogging means public logs, which clients turn off for private groups.
+     * So it can turn the archive on, but only enablearchiving turns it off. */
+    if (c->is_passing && (given->fields & MUC_CONFIG_HAS_IS_LOGGED) && given->is_logged)
+        c->is_passing = false;
+    else if (given->fields & MUC_CONFIG_HAS_IS_ARCHIVED)
+        c->is_passing = !given->is_archived;
     options_take_texts(arena, given, c);
     if (given->fields & MUC_CONFIG_HAS_PRIVACY)
         options_take_privacy(given->privacy, c);

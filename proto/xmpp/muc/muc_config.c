@@ -248,7 +248,7 @@ static const struct {
      MUC_CONFIG_AT(occupants_max)},
     {"muc#roomconfig_roomadmins", "Administrators", MUC_CONFIG_USERS, MUC_CONFIG_AT(admins)},
     {"muc#roomconfig_roomowners", "Owners", MUC_CONFIG_USERS, MUC_CONFIG_AT(owners)},
-    {"muc#roomconfig_enablelogging", "Log messages (the same as archiving)", MUC_CONFIG_BOOL,
+    {"muc#roomconfig_enablelogging", "Log messages (only turns archiving on)", MUC_CONFIG_BOOL,
      MUC_CONFIG_AT(is_logged)},
     {"muc#roomconfig_presencebroadcast", "Roles whose presence is broadcast", MUC_CONFIG_ROLES,
      MUC_CONFIG_AT(hidden_roles)},

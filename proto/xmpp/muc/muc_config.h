@@ -58,7 +58,7 @@ struct muc_config {
     bool is_members_only;
     bool shows_addresses; /* to all occupants, not only to moderators */
     bool is_archived;
-    bool is_logged;          /* in a submitted form: XEP-0045's name for is_archived */
+    bool is_logged;          /* XEP-0045's public logging; a form shows is_archived here */
     bool can_change_subject; /* participants may, not only moderators */
     bool can_invite;         /* members may invite to a members-only room, not only admins */
     enum muc_config_privacy privacy;

@@ -32,6 +32,7 @@ const PAGES = new Map(
     audit: ["objects/syslog"],
     feed: ["objects/feed"],
     users: ["users"],
+    rooms: ["rooms"],
     passwords: ["settings"],
     auth: ["settings"],
     ldap: ["ldap"],
