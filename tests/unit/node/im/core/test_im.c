@@ -497,6 +497,24 @@ static void shutdown_with_operations_in_progress(void **state)
     imworld_open(&t->w);
 }
 
+static void only_the_domain_of_a_jid_can_name_a_peer(void **state)
+{
+    static const struct {
+        const char *address;
+        uint64_t peer;
+    } rows[] = {{"x@" IM_PEER_KEY_PREFIX "1f", 0x1f},
+                {IM_PEER_KEY_PREFIX "1f", 0},
+                {"x@host.1f", 0},
+                {"host.1f", 0},
+                {ALICE, 0}};
+    struct test *t = *state;
+
+    im_set_peered(t->w.im);
+    for (size_t i = 0; i < COUNT_OF(rows); i++)
+        if (im_peer_of(t->w.im, span_text(rows[i].address)) != rows[i].peer)
+            fail_msg("wrong peer for %s", rows[i].address);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -532,6 +550,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(removing_a_user_ends_its_sessions, setup, teardown),
         cmocka_unit_test_setup_teardown(new_credentials_end_the_other_streams, setup, teardown),
         cmocka_unit_test_setup_teardown(shutdown_with_operations_in_progress, setup, teardown),
+        cmocka_unit_test_setup_teardown(only_the_domain_of_a_jid_can_name_a_peer, setup,
+                                        teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -28,6 +28,12 @@ static void latest_changes_are_remembered(void **state)
     last = 0;
     assert_false(recent_changes_each_item(&r, 0, count_row, &last)); /* the first was evicted */
     assert_int_equal(last, 0);
+    /* The oldest row has index 2. An evicted row may have had that index too, but no later one.
+     */
+    assert_false(recent_changes_each_item(&r, 1, count_row, &last));
+    last = 2;
+    assert_true(recent_changes_each_item(&r, 2, count_row, &last));
+    assert_int_equal(last, RECENT_CHANGES_ITEMS_MAX + 1);
     last = RECENT_CHANGES_ITEMS_MAX;
     assert_true(recent_changes_each_item(&r, RECENT_CHANGES_ITEMS_MAX, count_row, &last));
     assert_int_equal(last, RECENT_CHANGES_ITEMS_MAX + 1);

@@ -54,6 +54,21 @@ static void a_component_on_another_node_exchanges_stanzas(void **state)
     outsider_close(&o);
 }
 
+static void presence_from_a_component_reaches_a_user_on_another_node(void **state)
+{
+    struct test *t = *state;
+    struct outsider o;
+    outsider_allow(&t->c.nodes[N1]);
+    imcluster_sign_in(&t->c, &t->a, N1, "alice", "x");
+    outsider_open(&o, &t->c.nodes[N2]);
+    outsider_reach(&t->a);
+    outsider_show(&o, PRESENCE_AVAILABLE, ALICE);
+    imclient_await(&t->a, "P " CONTACT "/phone available 0");
+    outsider_show(&o, PRESENCE_UNAVAILABLE, ALICE);
+    imclient_await(&t->a, "P " CONTACT "/phone unavailable");
+    outsider_close(&o);
+}
+
 /* Persistent messages go through the Raft log and transient stanzas over the node link, but
  * their order is preserved (rule M2). */
 static void stanzas_to_a_component_keep_their_order(void **state)
@@ -187,6 +202,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         CASE(unknown_or_disconnected_domains_return_errors),
         CASE(a_component_on_another_node_exchanges_stanzas),
+        CASE(presence_from_a_component_reaches_a_user_on_another_node),
         CASE(stanzas_to_a_component_keep_their_order),
         CASE(messages_to_a_component_have_carbons),
         CASE(a_second_connection_takes_over),

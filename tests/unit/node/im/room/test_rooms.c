@@ -97,6 +97,23 @@ static void a_new_occupant_gets_presence_history_and_subject_in_order(void **sta
     assert_non_null(strstr(alice.wire.data, "jid='bob@" IMWORLD_DOMAIN "/b'"));
 }
 
+static void only_a_join_returns_to_a_room_that_was_left(void **state)
+{
+    (void)state;
+    open_room("");
+    enter(&bob, "Bo", "");
+    xmppclient_wants(&bob, "<subject></subject>");
+    xmppclient_send(&bob, "<presence to='" ROOM "/Bo'><status>inside</status></presence>");
+    xmppclient_wants(&alice, ">inside<");
+    xmppclient_send(&bob, "<presence to='" ROOM "/Bo' type='unavailable'/>");
+    xmppclient_wants(&bob, "type='unavailable'");
+    xmppclient_send(&bob, "<presence to='" ROOM "/Bo'><status>outside</status></presence>");
+    enter(&bob, "Back", "");
+    xmppclient_wants(&alice, "<presence from='" ROOM "/Back'");
+    xmppclient_wants(&bob, "<subject></subject>");
+    assert_int_equal(times(&alice, ">outside<"), 0);
+}
+
 static void a_new_occupant_can_limit_the_history(void **state)
 {
     static const struct {
@@ -346,6 +363,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         ROOMS_TEST(a_new_occupant_gets_presence_history_and_subject_in_order),
+        ROOMS_TEST(only_a_join_returns_to_a_room_that_was_left),
         ROOMS_TEST(a_new_occupant_can_limit_the_history),
         ROOMS_TEST(a_message_reaches_each_occupant_once),
         ROOMS_TEST(private_messages_obey_the_block_list),

@@ -464,6 +464,49 @@ static void a_peer_that_is_unknown_or_being_removed_takes_no_step(void **state)
     assert_int_equal(store_peer_apply(&east, STORE_PEER_STEP(REMOVE, PEER)).outcome, DONE);
 }
 
+/* Completes the synchronizations that both stores have begun. */
+static void finish_syncs(void)
+{
+    for (size_t steps = 0; read_peer_is_syncing(
+             store_view(&east), read_peer(store_view(&east), PEER, &east.arena));
+         steps++) {
+        assert_true(steps < 100);
+        (void)store_peer_apply(&east, STORE_PEER_STEP(SCAN, PEER));
+        (void)store_peer_apply(&west, STORE_PEER_STEP(SCAN, PEER));
+        (void)carry(&east, &west);
+        (void)carry(&west, &east);
+    }
+}
+
+static void an_upgrade_of_the_peer_begins_a_sync(void **state)
+{
+    static const struct {
+        const char *name;
+        bool is_current, has_features, begins_sync;
+    } rows[] = {
+        {"an earlier release", false, false, false}, {"a current release", true, false, true},
+        {"the same release", true, false, false},    {"the first features", true, true, true},
+        {"the same features", true, true, false},
+    };
+    Peering__Authorities authorities = PEERING__AUTHORITIES__INIT;
+    Peering__Features features = PEERING__FEATURES__INIT;
+
+    (void)state;
+    for (size_t i = 0; i < COUNT_OF(rows); i++) {
+        Store__PeerChange describe = STORE_PEER_STEP(DESCRIBE, PEER);
+        finish_syncs();
+        describe.cluster = read_peer(store_view(&east), PEER, &east.arena)->cluster;
+        describe.authorities = rows[i].is_current ? &authorities : NULL;
+        describe.features = rows[i].has_features ? &features : NULL;
+        (void)store_peer_apply(&east, describe);
+        (void)store_peer_apply(&west, describe);
+        if (read_peer_is_syncing(store_view(&east),
+                                 read_peer(store_view(&east), PEER, &east.arena)) !=
+            rows[i].begins_sync)
+            fail_msg("%s", rows[i].name);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -485,6 +528,7 @@ int main(void)
         TEST(a_rename_at_the_home_cluster_keeps_a_held_archive),
         TEST(an_account_without_im_keeps_its_archive_on_rename),
         TEST(a_peer_that_is_unknown_or_being_removed_takes_no_step),
+        TEST(an_upgrade_of_the_peer_begins_a_sync),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -98,6 +98,18 @@ static void the_later_revocation_of_the_home_counts(void **state)
     assert_int_equal(revoked_ms(&west, "user " STORE_BOB), 60);
 }
 
+static void only_the_home_sends_a_users_revocations(void **state)
+{
+    (void)state;
+    announce_features();
+    east.carried = 0;
+    revoke_at(&east, "user " GRACE, 50);
+    revoke_at(&east, "client jabber", 50);
+    assert_int_equal(east.carried, 0);
+    revoke_at(&east, "user " STORE_BOB, 50);
+    assert_int_not_equal(east.carried, 0);
+}
+
 static void earlier_revocations_go_with_a_move(void **state)
 {
     static const struct {
@@ -180,6 +192,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup(the_later_revocation_of_the_home_counts, set_up),
+        cmocka_unit_test_setup(only_the_home_sends_a_users_revocations, set_up),
         cmocka_unit_test_setup(earlier_revocations_go_with_a_move, set_up),
         cmocka_unit_test_setup(a_peer_revokes_only_for_its_own_users, set_up),
         cmocka_unit_test_setup(a_line_renews_the_entries_of_its_present_and_former_users,
