@@ -89,4 +89,5 @@ enum {
     LEVEL_RECENT_ANNOUNCEMENTS = 4,
 
     LEVEL_COPY_CONTENT = 5, /* a message is a copy only if its content is the same */
+    LEVEL_ROOM_MAKERS = 5,  /* a room forgets its creator when that user is removed */
 };

@@ -395,8 +395,11 @@ void apply_room_row_rename_member(struct apply *a, struct span user, struct span
         apply_room_row_put_member(a, &room, user, &none);
         if (member && !span_is_none(to))
             apply_room_row_put_member(a, &room, to, member);
-        if (!span_is_none(to) && span_is(user, room.row->maker))
+        const bool is_maker = span_is(user, room.row->maker);
+        if (is_maker && !span_is_none(to))
             room.row->maker = apply_text(a, to);
+        else if (is_maker && apply_has_level(a, LEVEL_ROOM_MAKERS))
+            room.row->maker = UNCONST(""); /* or it would count for the address's next holder */
         apply_room_row_put(a, &room);
     }
 }
