@@ -42,6 +42,11 @@ static const struct {
     [KEYSPACE_COMPLIANCE] = {"compliance records", false},
 };
 
+const char *salvage_content(enum keyspace_cf cf)
+{
+    return salvage_families[cf].what;
+}
+
 struct salvage {
     struct statedb_disk *from, *to;
     struct salvage_report *report;
@@ -225,7 +230,7 @@ static void salvage_add_edge(const struct salvage *s, const char *word,
 static void salvage_add_gap(const struct salvage *s, const struct salvage_edge *low,
                             const struct salvage_edge *high)
 {
-    const char *what = salvage_families[s->cf].what;
+    const char *what = salvage_content(s->cf);
     s->report->gap_count++;
     if (what)
         strbuf_add_text(&s->report->gaps, what);

@@ -9,11 +9,15 @@
 #include <stdint.h>
 
 #include "base/util/strbuf.h"
+#include "replication/state/keyspace.h"
 
 struct salvage_report {
     uint64_t row_count, gap_count;
     struct strbuf gaps; /* one line for each; the caller releases it */
 };
+
+/* What an administrator loses with a family's rows; NULL if they are only temporary records. */
+const char *salvage_content(enum keyspace_cf cf);
 
 /* Reads the database at `from` without changing it, and creates one at `to`, synced. On failure
  * a sentence is added to why: ERR_CORRUPT (it cannot be opened at all, or it ends before the
