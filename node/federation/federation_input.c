@@ -328,13 +328,13 @@ static bool foreign_may_differ(const struct xml_node *n)
                                xml_node_is(n, "occupant-id", XMPP_NS_OCCUPANT_ID));
 }
 
-uint64_t federation_input_digest(const struct stanza *s)
+uint64_t federation_input_digest(const struct stanza *s, bool is_queued)
 {
     CLEANUP(strbuf_done) struct strbuf text = {0};
     unsigned char hash[SHA256_DIGEST_LENGTH];
     uint64_t digest = 0;
 
-    if (s->kind != STANZA_MESSAGE || s->type == STANZA_ERROR ||
+    if (s->kind != STANZA_MESSAGE || (s->type == STANZA_ERROR && is_queued) ||
         s->id.size < FOREIGN_UNIQUE_ID_MIN ||
         (s->type == STANZA_GROUPCHAT && xml_node_child(s->node, "delay", XMPP_NS_DELAY)))
         return 0;
@@ -354,7 +354,7 @@ void federation_input_take(struct federation_input *in)
 {
     struct federation_context *c = in->context;
 
-    in->origin.digest = federation_input_digest(&in->stanza);
+    in->origin.digest = federation_input_digest(&in->stanza, federation_input_is_durable(in));
     (void)delay_strip(in->stanza.node, foreign_is_our_domain, in);
     (void)stanza_id_strip(in->stanza.node, foreign_is_our_domain, in);
     (void)carbons_strip(in->stanza.node);

@@ -38,8 +38,9 @@ void federation_input_explain(const struct federation_input *in,
 bool federation_input_is_durable(const struct federation_input *in);
 
 /* Identifies a message for duplicate detection. Returns 0 for stanzas that must not be dropped:
- * room history repeats at each join, and an error at each attempt to send a message. */
-uint64_t federation_input_digest(const struct stanza *s);
+ * room history repeats at each join, and an error at each attempt to send a message. A stanza
+ * that is not queued is delivered in any case, and its digest prevents only a second record. */
+uint64_t federation_input_digest(const struct stanza *s, bool is_queued);
 
 /* Passes on a copy of the item that the stanza has become. */
 void federation_input_add(const struct federation_input *in, Peering__Item *item,

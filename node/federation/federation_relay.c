@@ -80,7 +80,7 @@ static void relay_send(struct federation_input in, const Store__PeerRow *home,
     item.body_case = PEERING__ITEM__BODY_RELAYED;
     item.relayed = &relayed;
     in.origin.home = home->id;
-    in.origin.digest = federation_input_digest(&in.stanza);
+    in.origin.digest = federation_input_digest(&in.stanza, true);
 
     /* The home could not send an error to a domain that it does not permit. */
     if (!federation_context_lists_permit(policy->allow, policy->deny, in.from.domain) ||

@@ -83,14 +83,10 @@ def kill_one(site, database, number):
     cluster = site.cluster
     victim = random.choice(cluster.followers()) if number % 3 == 2 else cluster.leader()
     reconnect(site, random.choice(cluster.nodes), random.choice(cluster.nodes))
-    first = len(site.sent)
     if number % 3 == 0:
         send_during(site, functools.partial(during_a_commit, database, victim.kill))
     else:
         send_during(site, lambda: threading.Event().wait(random.uniform(0, 0.6)) or victim.kill())
-    # The other server resends what the victim has not confirmed, and errors are never dropped.
-    for one in site.sent[first:]:
-        one.may_arrive_twice = one.name == "error from a federated user"
     victim.start()
     cluster.wait_well()
 

@@ -69,7 +69,6 @@ class Sent:
     word: str
     rows: int  # that the record should have
     is_delivered: bool = False
-    may_arrive_twice: bool = False
 
 
 @dataclasses.dataclass
@@ -136,13 +135,12 @@ def send(path: Path, kind: str, payload: str, word: str) -> object:
 
 
 def expect_recorded(sent: Iterable[Sent], texts: Iterable[str]) -> None:
-    """A message whose delivery was not seen may be missing, but none may have extra rows."""
+    """A message whose delivery was not seen may be missing, but none may be there twice."""
     found = collections.Counter(word for text in texts for word in set(WORD.findall(text)))
     wrong = [
         f"{one.name}: {found[one.word]} rows, not {one.rows}"
         for one in sent
-        if found[one.word] > one.rows + one.may_arrive_twice
-        or (one.is_delivered and found[one.word] < one.rows)
+        if found[one.word] > one.rows or (one.is_delivered and found[one.word] < one.rows)
     ]
     expect(not wrong, "\n".join(wrong))
 
