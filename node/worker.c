@@ -49,6 +49,11 @@ struct worker_port {
     enum c2s_listener_kind listener_kind;
 };
 
+enum {
+    WORKER_CLOSE_WAIT_MS = 1000, /* at most, for clients to acknowledge their early copies */
+    WORKER_CLOSE_CHECK_MS = 20,
+};
+
 struct worker {
     struct worker_config config;
     struct upload_config uploads; /* config.uploads, with the way to peer clusters */
@@ -68,7 +73,9 @@ struct worker {
     struct worker_port public_port; /* a second port of the web listener's kind */
     struct hashmap admissions;      /* address bytes -> struct worker_admission */
     enum log_level level;           /* the cluster's log level, as last read */
-    unsigned parts;                 /* parts that are still closing */
+    struct wheel_timer closing;     /* set while the close waits for acknowledgements */
+    unsigned close_check_count;
+    unsigned parts; /* parts that are still closing */
 };
 
 /* One admitted client, or the counter for all clients of one IP address. */
@@ -458,11 +465,8 @@ static void worker_connections_closed(void *arg)
     worker_part_closed(w);
 }
 
-static void worker_closing(void *arg)
+static void worker_close_parts(struct worker *w)
 {
-    struct worker *w = arg;
-    if (w->parts || !w->c2s)
-        return; /* already closing */
     wheel_cancel(loop_wheel(w->config.loop), &w->recheck);
     w->parts = 3 + (w->peering ? 1U : 0) + (w->federation ? 1U : 0);
     if (w->push)
@@ -478,6 +482,25 @@ static void worker_closing(void *arg)
     im_lifecycle_close_worker(w->config.im, w->config.index, worker_part_closed, w);
     c2s_service_close(w->c2s, worker_connections_closed, w);
     component_service_close(w->components, worker_part_closed, w);
+}
+
+static void worker_close_when_ready(struct wheel_timer *timer, void *arg)
+{
+    struct worker *w = arg;
+    if (im_lifecycle_prepare_close(w->config.im, w->config.index) ||
+        ++w->close_check_count > WORKER_CLOSE_WAIT_MS / WORKER_CLOSE_CHECK_MS)
+        worker_close_parts(w);
+    else
+        loop_timer_after(w->config.loop, timer, WORKER_CLOSE_CHECK_MS);
+}
+
+static void worker_closing(void *arg)
+{
+    struct worker *w = arg;
+    if (w->parts || !w->c2s || wheel_is_set(&w->closing))
+        return; /* already closing */
+    w->closing = (struct wheel_timer){.expired = worker_close_when_ready, .arg = w};
+    worker_close_when_ready(&w->closing, w);
 }
 
 void worker_close(struct worker *w)

@@ -123,6 +123,22 @@ static void im_worker_end_sessions(struct im_worker *w)
     }
 }
 
+bool im_lifecycle_prepare_close(struct im *im, unsigned index)
+{
+    struct im_worker *w = im->workers[index];
+    void *value = NULL;
+
+    w->will_close = true;
+    for (size_t position = 0; hashmap_next(&w->sessions, &position, NULL, &value);) {
+        const struct session *s = value;
+        for (const struct outbound_queue_item *item = s->outbound.sent.head;
+             s->frontend && item; item = item->next)
+            if (item->early && item->is_written)
+                return false;
+    }
+    return true;
+}
+
 void im_lifecycle_close_worker(struct im *im, unsigned index, void (*closed)(void *arg),
                                void *arg)
 {

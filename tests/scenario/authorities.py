@@ -102,7 +102,7 @@ def kills_during_a_replacement_lock_nobody_out():
             made.wait_well()
             wait_replaced(first, before)
         chat.wait_progress()
-        chat.check_archives()
+        chat.check_archives(lambda _: True)  # all nodes may have been killed at once
 
 
 def archived(wire):

@@ -361,6 +361,30 @@ def users_of_a_lost_node_appear_offline():
     alice.leave()
 
 
+@case
+def a_stop_without_a_quorum_repeats_no_message():
+    """The recipient acknowledges only when asked, and only after the stop has begun."""
+    made = pair()
+    survivor, lost = made.nodes
+    names = users(made, "alice", "bob")
+    alice, bob = (managed(survivor, name, "r") for name in names)
+    wait_acknowledged(bob, 1)
+    lose(lost, survivor)
+    alice.message(f"{names[1]}@{DOMAIN}", "spooled")
+    expect(next_body(bob) == "spooled")
+    request = bob.next()
+    expect(request.tag == SM + "r", show(request))
+    survivor.begin_stop()
+    wait_for("the stop", lambda: '"stopping"' in survivor.tail(), LIMIT_S)
+    bob.answer(request)
+    expect(survivor.stop() == 0, survivor.tail())
+    survivor.spawn()
+    heal(made, survivor)
+    bob = managed(survivor, names[1], "r")
+    signed_in(survivor, names[0]).message(f"{names[1]}@{DOMAIN}", "new")
+    expect(next_body(bob) == "new")
+
+
 def send_without_a_quorum(made, names, count):
     """Alice's messages, acknowledged by the first node while the second is paused."""
     owner, other = made.nodes
@@ -532,7 +556,7 @@ def chatting_clients_outlast_either_node():
             heal(made, survivor)
             print(f"{spooled:.0f} spooled messages committed {time.monotonic() - began:.1f} s "
                   f"after {lost.name} was started")
-        print(chatters.check_archives())
+        print(chatters.check_archives(lambda _: True))  # killed before it learned of a delivery
 
 
 if __name__ == "__main__":

@@ -96,13 +96,6 @@ def wait_moved(chat, sick):
     chat.wait_progress()
 
 
-def expect_no_repeats(chat, allowed=frozenset()):
-    chat.check_archives()
-    for one in chat.all:
-        repeated = {text for text in one.received if one.received.count(text) > 1}
-        expect(repeated <= allowed, "repeated:", one.received)
-
-
 def hang_one_of_a_pair(is_leader):
     with nodes(2) as made:
         sick = made.leader() if is_leader else made.followers()[0]
@@ -126,7 +119,7 @@ def hang_one_of_a_pair(is_leader):
             made.wait_well()
             wait_for("readiness", lambda: http_status(sick, ADMIN_PORT, "/readyz") == 200, LIMIT_S)
             chat.all[0].delays_acks = False
-            expect_no_repeats(chat, unconfirmed)
+            chat.check_archives(unconfirmed.__contains__)
 
 
 @case
@@ -211,7 +204,7 @@ def every_report_agrees_on_a_hung_disk():
 
             end_hang(sick)
             made.wait_well()
-            expect_no_repeats(chat)
+            chat.check_archives()
         expect(sick.notified.count("WATCHDOG=1") > pings and
                sick.log.read_text().count("healthy again") == 1, sick.tail())
         online(sick, "chatter0", "back").leave()
@@ -228,7 +221,7 @@ def hung_leader_hands_over():
             wait_moved(chat, sick)
             end_hang(sick)
             made.wait_well()
-            expect_no_repeats(chat)
+            chat.check_archives()
 
 
 @case
@@ -286,10 +279,7 @@ def block_one_way(count, is_inbound, words):
                 says(node.ctl("cluster", "status", may_fail=True), DEGRADED)
             network.heal()
             made.wait_well()
-            if count > 2:
-                expect_no_repeats(chat)
-            else:
-                print("#", chat.check_archives())
+            print("#", chat.check_archives(lambda _: count == 2))  # a pair has lost its quorum
 
 
 @case

@@ -142,8 +142,9 @@ class Chatters:
             one.acknowledged > sent and len(one.received) > received
             for one, (sent, received) in zip(self.all, before, strict=True)), LIMIT_S)
 
-    def check_archives(self):
-        """Every message has arrived, and is in both users' archives once. Returns a summary."""
+    def check_archives(self, may_repeat=lambda text: False):
+        """Every message has arrived, and is in both users' archives once. It has arrived once,
+        unless may_repeat() allows more. Returns a summary."""
         for one in self.all:
             one.is_silent.set()
         wait_for("delivery of every message", lambda: all(
@@ -156,6 +157,9 @@ class Chatters:
             wire.leave()
             wanted = collections.Counter(one.sent + self.all[i ^ 1].sent)
             expect(found == wanted, one.user, "lacks", wanted - found, "has twice", found - wanted)
+            repeated = [text for text, count in collections.Counter(one.received).items()
+                        if count > 1 and not may_repeat(text)]
+            expect(not repeated, one.user, "received twice", repeated)
         total = sum(len(one.sent) for one in self.all)
         twice = sum(len(one.received) for one in self.all) - total
         return f"{total} messages, each in both archives once; {twice} were delivered twice"

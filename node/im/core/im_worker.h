@@ -106,6 +106,7 @@ struct im_worker {
     struct temporary_presence temporary;
     struct group_backlog groups;
     SLIST_HEAD(, hub_link) hubs;
+    bool will_close; /* im_lifecycle_prepare_close() */
     bool is_open, is_closing, is_closed, is_evict_asked;
     bool has_expiring_mirrors; /* session_mirror_sweep() may find one */
     bool has_spool;            /* all nodes can apply spooled messages */

@@ -52,7 +52,7 @@ void session_output_packet(struct session *s, struct packet *p, enum packet_wrap
     if (is_row && (early_delivery_stored(s, p) || receipt_filter_stored(s, p)))
         return;
     struct outbound_queue_item *item = outbound_queue_item_new();
-    if (early_delivery_is(p) && !early_delivery_begin(s, p, item)) {
+    if (early_delivery_is(p) && (s->worker->will_close || !early_delivery_begin(s, p, item))) {
         outbound_queue_item_free(item);
         return;
     }
@@ -295,7 +295,8 @@ static void session_output_write(struct session *s, struct outbound_queue_item *
     if (item->is_from_inbox && item->packet)
         trace_add(s->worker, TRACE_GIVEN, item->packet, s->live.resource);
     session_output_send(s, item);
-    if (item->origin && s->frontend && s->frontend->request_ack)
+    /* No send mark in the log covers these, so only an acknowledgement prevents a duplicate. */
+    if ((item->origin || item->early) && s->frontend && s->frontend->request_ack)
         s->frontend->request_ack(s->arg);
     if ((item->contact || item->change) && s->is_resumable) {
         s->push_seq = item->seq;
