@@ -149,11 +149,11 @@ def setup_values() -> dict[str, list[SetupValue]]:
     text = run("cpp", "-P", "-C", "-nostdinc", stdin=re.sub(r"(?m)^#include.*", "", source))
     row = r'/\* ((?:(?!\*/).)*)\*/\s*\{\.setting = "([^"]+)",\s*"([^"]+)"'
     values = {}
-    for option, body in re.findall(r"setup_values_(\w+)\(size_t n\)(.*?)\};", text, re.S):
+    for option, body in re.findall(r"setup_values_(\w+)_rows\[\] =(.*?)\};", text, re.S):
         values[option] = [SetupValue(setting, value, re.sub(r"\n\s*\*?", "", effect).strip())
                           for effect, setting, value in re.findall(row, body, re.S)]
         if len(values[option]) != body.count(".setting ="):
-            raise RuntimeError(f"a row of setup_values_{option}() lacks its comment")
+            raise RuntimeError(f"a row of setup_values_{option}_rows lacks its comment")
     return values
 
 
