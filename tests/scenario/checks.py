@@ -284,7 +284,7 @@ def the_backup_target_is_looked_at():
     for parent, risks in (("/dev/shm", ["tmpfs"]), ("/var/tmp", ["PrivateTmp", "tmpfs"])):
         with tempfile.TemporaryDirectory(dir=parent) as target:
             pathlib.Path(target).chmod(0o777)
-            node.ctl("backupschedule", "update", "t", "--target", target)
+            node.ctl("backupschedule", "update", "t", "--target", target, *passphrase(node))
             found = findings(node, "backup")
             expect(any(risk in found["backup.location"] for risk in risks), found)
             expect("backup.exists" in found, found)

@@ -231,6 +231,7 @@ def photos_come_in_batches_and_can_be_mapped():
 
 
 @case
+@old_default(home, "directory.override_vcard")
 def what_the_user_sets_wins():
     frank, reader = Client(home(), name := hire(title="Buyer")), colleague()
     card = ask_vcard(frank, frank.bare)[0]
@@ -352,7 +353,7 @@ def rooms_show_it_to_those_who_see_addresses():
 def other_servers_get_only_an_open_avatar():
     contact, stranger = colleague(partner()), colleague(partner())
     frank = Client(home(), name := hire())
-    subscribe(contact, frank)
+    subscribe(contact, frank, is_federated=True)
     room = occupant.create(frank, "F", whois="anyone")
     occupant.entered(stranger, room, "S")
     change(name, jpegPhoto=PNG)

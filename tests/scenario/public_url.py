@@ -26,7 +26,7 @@ from dnsmasq import Dnsmasq
 from identity_provider import Login, OidcProvider, SamlProvider, wait_for_provider
 from provisioning import ctl_json, findings, get_xml, login_of, web_session
 from public_site import CHAT, LOGIN, PublicSite
-from server import DOMAIN, PASSWORD, free_address
+from server import DOMAIN, PASSWORD, free_address, old_default
 from webwire import WebWire
 from wire import Wire, show
 
@@ -141,7 +141,8 @@ def nothing_administrative_is_reachable():
                 status, _ = fetch(base + path, method, Host=host)
                 expect(status in (403, 404, 405), base, host, path, status)
         expect(fetch(f"{base}/cucm-uds/version", Host=DOMAIN)[0] in (403, 404))
-        expect(fetch(f"{base}/cucm-uds/users?name=b")[0] == 401, "a search without a login")
+        with old_default(lambda s=s: s.t1, "uds.require_authentication"):
+            expect(fetch(f"{base}/cucm-uds/users?name=b")[0] == 401, "a search without a login")
         for path in ("/chat/site.json", "/.well-known/host-meta", "/xmpp-websocket", "/http-bind"):
             status, text = fetch(base + path, Host="other.test")
             expect(status == 403 and "web.public_url" in text, base, path, status, text)
@@ -167,7 +168,9 @@ def the_other_ports_are_unchanged():
     expect(fetch(f"{own}/cucm-uds/version")[0] == 404)
     described = json.loads(fetch(f"{own}/chat/site.json")[1])
     expect([(one["host"], one["port"]) for one in described["telephony"]] == [(s.t1.address, 8443)])
-    status, text = fetch(tokens.url(s.t1, "/cucm-uds/users?name=b"), Host=urlsplit(s.login).netloc)
+    with old_default(lambda: s.t1, "uds.require_authentication"):
+        status, text = fetch(tokens.url(s.t1, "/cucm-uds/users?name=b"),
+                             Host=urlsplit(s.login).netloc)
     expect(
         status == 200 and ElementTree.fromstring(text).get("uri").startswith(tokens.url(s.t1, ""))
     )

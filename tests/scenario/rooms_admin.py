@@ -100,7 +100,7 @@ def rooms_of(*options):
 def every_option_reaches_the_form_and_the_occupants():
     owner, guest = people("owner", "guest")
     room, twin = new_room(), new_room()
-    ctl("room", "add", room, owner)
+    ctl("room", "add", room, owner, "--non-anonymous=false")
     ctl("room", "add", twin, owner, *ARGUMENTS, "--subject", "First")
     wire, visitor = online(owner), online(guest)
     entered(wire, room, "Owner")

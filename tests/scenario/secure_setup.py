@@ -18,7 +18,7 @@ from cases import case, expect, wait_for
 from company_machine import NodeMachine
 from company_site import Site, a_record
 from provisioning import ctl_json, findings, web_session
-from server import ADMIN_PORT, DOMAIN, PASSWORD, Server, make_certificate, old_default
+from server import ADMIN_PORT, DOMAIN, PASSWORD, Server, make_certificate
 from wire import signed_in
 
 NOTES = {"passwords.length", "passwords.admin_length", "passwords.name", "security.directory",
@@ -30,7 +30,7 @@ to_close = contextlib.ExitStack()
 
 @functools.cache
 def node():
-    return to_close.enter_context(contextlib.closing(Server())).start()
+    return to_close.enter_context(contextlib.closing(Server(has_old_defaults=True))).start()
 
 
 def request(method, port, path, token=None, **options):
@@ -225,6 +225,13 @@ def recommend_secure_applies_both_tables_and_keeps_longer_minimums():
 
 
 @case
+def the_fixture_lacks_only_the_password_rules():
+    with contextlib.closing(Server()) as new:
+        changes = ctl_json(new.start(), "setting", "recommend", "--secure", "--dry-run")["changes"]
+    expect({change["name"].partition(".")[0] for change in changes} == {"password"}, changes)
+
+
+@case
 def https_listeners_send_hsts():
     places = ((ADMIN_PORT, "/"), (ADMIN_PORT, "/v1/users"), (5443, "/chat/"), (5443, "/absent"),
               (8443, "/cucm-uds/version"), (6972, "/absent"))
@@ -251,7 +258,6 @@ def a_large_login_is_not_parsed():
 
 
 @case
-@old_default(node, "messages.sender_per_minute")
 def a_looping_sender_is_bounded():
     node().add_users("alice", "bob", "carol")
     looping, other, desk = (

@@ -169,6 +169,7 @@ def admin_search(text):
 
 
 @case
+@old_default(node, "uds.require_authentication")
 def every_interface_finds_names_and_numbers():
     for name, options in (
         ("hong", ("--last-name", "홍", "--first-name", "길동", "--mail", "gd@corp.test")),
