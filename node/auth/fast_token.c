@@ -321,6 +321,21 @@ struct token_call *fast_token_check(struct fast_token *tokens, struct sasl_excha
     return call;
 }
 
+void fast_token_invalidate(struct replica *replica, struct loop *loop, const char *user,
+                           struct span agent)
+{
+    READ_OWNED Store__TokenRow *row = NULL;
+    if (read_token(replica_view(replica), span_text(user), agent, &row) < 0 || !row ||
+        (!row->fresh && !row->current))
+        return;
+    Store__TokenUse use = STORE__TOKEN_USE__INIT;
+    use.user = UNCONST(user);
+    use.agent = token_bytes((const uint8_t *)agent.ptr, agent.size);
+    use.index = row->fresh ? row->fresh->index : row->current->index; /* either deletes both */
+    use.is_invalidated = true;
+    commit_send(replica, loop, STORE_COMMAND(TOKEN_USE, token_use, &use), NULL, NULL);
+}
+
 /* ---- Issuing ---------------------------------------------------------------------------- */
 
 static void token_put(int rc, const Store__Result *result, void *arg)

@@ -82,5 +82,10 @@ struct token_call *fast_token_issue(struct fast_token *tokens, struct span user,
                                     uint64_t credentials, fast_token_issued_fn issued,
                                     void *arg);
 
+/* Proposes to delete the tokens of one client, and awaits no result. agent: user_agent_key().
+ * Needs no context, so call it on any loop. */
+void fast_token_invalidate(struct replica *replica, struct loop *loop, const char *user,
+                           struct span agent);
+
 /* Cancels the request. Accepts NULL. */
 void fast_token_cancel(struct token_call *call);

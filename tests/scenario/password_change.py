@@ -19,6 +19,7 @@ from wire import can_sign_in, show
 
 SASL2, FAST = "urn:xmpp:sasl:2", "urn:xmpp:fast:0"
 COMMANDS = "http://jabber.org/protocol/commands"
+HT, DATA, CHANGE_FORM = "HT-SHA-256-NONE", "jabber:x:data", "jabber:iq:register:changepassword"
 NEW = "a long and entirely different phrase"
 
 
@@ -68,26 +69,80 @@ def an_access_token_changes_no_password():
     expect_refused(tokens.bound(server(), tokens.vtg(access_token(cisco), cisco)), cisco)
 
 
-@case
-def a_fast_token_changes_no_password():
-    def log_in(mechanism, secret, inner):
-        wire = tokens.opened(server())
-        response = base64.b64encode(secret).decode()
-        wire.send(f"<authenticate xmlns='{SASL2}' mechanism='{mechanism}'><initial-response>"
-                  f"{response}</initial-response><user-agent id='phone'/>{inner}"
-                  "<bind xmlns='urn:xmpp:bind:0'/></authenticate>")
-        answer = wire.next()
-        expect(answer.tag == f"{{{SASL2}}}success", show(answer))
+def sasl2_login(mechanism, secret, inner):
+    """Returns the stream, and the server's <success/> or <failure/>."""
+    wire = tokens.opened(server())
+    response = base64.b64encode(secret).decode()
+    wire.send(f"<authenticate xmlns='{SASL2}' mechanism='{mechanism}'><initial-response>"
+              f"{response}</initial-response><user-agent id='phone'/>{inner}"
+              "<bind xmlns='urn:xmpp:bind:0'/></authenticate>")
+    answer = wire.next()
+    if answer.tag == f"{{{SASL2}}}success":
         wire.features()
-        return wire, answer
+    return wire, answer
 
-    (name,), mechanism = people("phone"), "HT-SHA-256-NONE"
-    _, answer = log_in("PLAIN", f"\0{name}\0{PASSWORD.format(name)}".encode(),
-                       f"<request-token xmlns='{FAST}' mechanism='{mechanism}'/>")
-    token = answer.find(f"{{{FAST}}}token").get("token")
+
+def password_login(name):
+    """Returns the stream and a new FAST token."""
+    wire, answer = sasl2_login("PLAIN", f"\0{name}\0{PASSWORD.format(name)}".encode(),
+                               f"<request-token xmlns='{FAST}' mechanism='{HT}'/>")
+    return wire, answer.find(f"{{{FAST}}}token").get("token")
+
+
+def fast_login(name, token):
+    """Returns the stream, or None if the token is refused."""
     proof = hmac.digest(token.encode(), b"Initiator", "sha256")
-    wire, _ = log_in(mechanism, f"{name}\0".encode() + proof, f"<fast xmlns='{FAST}'/>")
+    wire, answer = sasl2_login(HT, f"{name}\0".encode() + proof, f"<fast xmlns='{FAST}'/>")
+    return wire if answer.tag == f"{{{SASL2}}}success" else None
+
+
+def submit_form(wire, name, old_password):
+    fields = {"FORM_TYPE": CHANGE_FORM, "username": name, "old_password": old_password,
+              "password": NEW}
+    values = "".join(f"<field var='{var}'><value>{value}</value></field>"
+                     for var, value in fields.items())
+    return wire.ask(f"<query xmlns='jabber:iq:register'><x xmlns='{DATA}' type='submit'>"
+                    f"{values}</x></query>", "set")
+
+
+@case
+def a_fast_client_falls_back_to_its_password():
+    """The steps of Conversations, which shows no form and prefers its token."""
+    (name,) = people("phone")
+    _, token = password_login(name)
+    wire = fast_login(name, token)
     expect_refused(wire, name)
+    error = wire.next()
+    expect(error.find("{urn:ietf:params:xml:ns:xmpp-streams}reset") is not None, show(error))
+    wait_for("the token's invalidation", lambda: fast_login(name, token) is None, 60)
+    wire, _ = password_login(name)
+    expect(change(wire, name).get("type") == "result")
+    expect(can_sign_in(server(), name, NEW), "the new password fails")
+
+
+@case
+def a_token_login_proves_the_password_in_a_form():
+    (name,) = people("user")
+    wire = tokens.token_login(server(), access_token(name))
+    asked = [field.get("var") for field in change(wire, name).iter(f"{{{DATA}}}field")]
+    expect(asked == ["FORM_TYPE", "username", "old_password", "password"], asked)
+    for wrong, error in (("wrong", "not-authorized"), (access_token(name), "not-authorized"),
+                         ("", "bad-request")):
+        answer = submit_form(wire, name, wrong)
+        expect(condition(answer) == error, show(answer))
+    expect_unchanged(name)
+    answer = submit_form(wire, name, PASSWORD.format(name))
+    expect(answer.get("type") == "result", show(answer))
+    expect(can_sign_in(server(), name, NEW), "the new password fails")
+
+
+@case
+def wrong_passwords_in_the_form_are_throttled():
+    """Each attempt follows a FAST login, which must not reset the throttle."""
+    (name,) = people("user")
+    _, token = password_login(name)
+    errors = (condition(submit_form(fast_login(name, token), name, "wrong")) for _ in range(10))
+    expect("resource-constraint" in errors, "ten wrong passwords were checked at once")
 
 
 @case

@@ -88,13 +88,14 @@ static inline void xmppclient_open(struct xmppclient *c, struct imworld *w, cons
         xmpp_metrics_init(&metrics);
     *c = (struct xmppclient){.w = w};
     (void)snprintf(c->user, sizeof(c->user), "%s@" IMWORLD_DOMAIN, user);
-    const struct xmpp_session_client client = {.user = span_text(c->user),
-                                               .is_password_login = !xmppclient_uses_token,
-                                               .lang = SPAN("en"),
-                                               .address = SPAN("127.0.0.1:1"),
-                                               .tls = SPAN("TLSv1.3"),
-                                               .metrics = &metrics,
-                                               .pool = xmppclient_pool};
+    const struct xmpp_session_client client = {
+        .user = span_text(c->user),
+        .login.kind = xmppclient_uses_token ? XMPP_LOGIN_OTHER : XMPP_LOGIN_PASSWORD,
+        .lang = SPAN("en"),
+        .address = SPAN("127.0.0.1:1"),
+        .tls = SPAN("TLSv1.3"),
+        .metrics = &metrics,
+        .pool = xmppclient_pool};
     c->channel =
         stream_channel_new(w->loops[0], &xmppclient_lower, c, im_loop_of(w->im, client.user));
     assert_int_equal(xmpp_session_start(w->im, c->channel, &client), 0);

@@ -302,7 +302,7 @@ static void c2s_succeeded(void *arg, struct span user, struct span payload,
     CLEANUP(strbuf_wipe) struct strbuf out = {0};
     c->login_index = c2s_sasl_login_index(c->sign_in);
     c->is_sso = c2s_sasl_is_sso(c->sign_in);
-    c->is_password_login = c2s_sasl_is_password_login(c->sign_in);
+    c->login = c2s_sasl_login(c->sign_in, user);
     if (grant)
         xmpp_stream_grant(c->xmpp, span_text(grant->text), grant->expires_us);
     const enum xmpp_stream_action action =

@@ -182,7 +182,9 @@ static int c2s_open_channel(struct c2s *c)
         .user = user,
         .login_index = c->login_index,
         .is_sso = c->is_sso,
-        .is_password_login = c->is_password_login,
+        .login = c->login,
+        .peer = c->peer,
+        .penalty = config->sign_in.penalty,
         .lang = xmpp_stream_lang(c->xmpp),
         .address = span_text(strcmp(port, "0") == 0 ? host : address), /* behind a proxy */
         .transport = c->listener_kind == C2S_LISTENER_BOSH ? "BOSH"

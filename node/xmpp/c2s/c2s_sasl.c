@@ -196,10 +196,18 @@ bool c2s_sasl_is_sso(const struct c2s_sasl *s)
     return s->is_sso;
 }
 
-bool c2s_sasl_is_password_login(const struct c2s_sasl *s)
+struct xmpp_login c2s_sasl_login(const struct c2s_sasl *s, struct span user)
 {
-    return s->exchange.asked == SASL_EXCHANGE_NEED_CREDENTIALS ||
-           s->exchange.asked == SASL_EXCHANGE_NEED_PLAIN_CHECK;
+    const enum sasl_exchange_action asked = s->exchange.asked;
+    struct xmpp_login login = {.kind = XMPP_LOGIN_OTHER};
+
+    if (asked == SASL_EXCHANGE_NEED_CREDENTIALS || asked == SASL_EXCHANGE_NEED_PLAIN_CHECK) {
+        login.kind = XMPP_LOGIN_PASSWORD;
+    } else if (asked == SASL_EXCHANGE_NEED_TOKEN) {
+        login.kind = XMPP_LOGIN_FAST;
+        user_agent_key(user, strbuf_span(&s->agent), login.agent);
+    }
+    return login;
 }
 
 /* Reports the attempt's outcome, once. account: NULL if the name is nobody's. */
@@ -376,8 +384,8 @@ static void c2s_sasl_succeed(struct c2s_sasl *s)
     CLEANUP(strbuf_done) struct strbuf account = {0};
 
     c2s_sasl_account(s, &account);
-    if (x->asked !=
-        SASL_EXCHANGE_NEED_BEARER) /* a token must not reset the password throttle */
+    /* A token must not reset the password throttle, or its holder could guess without limit. */
+    if (x->asked != SASL_EXCHANGE_NEED_BEARER && x->asked != SASL_EXCHANGE_NEED_TOKEN)
         auth_penalty_succeeded(s->service->penalty, strbuf_span(&account), &s->peer,
                                loop_now_ms(s->service->loop));
     metric_add(s->service->metrics->signed_in, 1);

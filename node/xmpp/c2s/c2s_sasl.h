@@ -14,6 +14,7 @@
 #include "base/util/span.h"
 #include "base/util/strbuf.h"
 #include "cluster/services/login/login_event.h"
+#include "node/xmpp/core/xmpp_login.h"
 #include "proto/auth/sasl_condition.h"
 
 struct bytestream;
@@ -90,5 +91,5 @@ uint64_t c2s_sasl_login_index(const struct c2s_sasl *s);
 /* After a success: whether the client's token comes from a single sign-on login. */
 bool c2s_sasl_is_sso(const struct c2s_sasl *s);
 
-/* After a success: whether the client has proved its password, by SCRAM or PLAIN. */
-bool c2s_sasl_is_password_login(const struct c2s_sasl *s);
+/* After a success: how the client has authenticated as user (bare JID). */
+struct xmpp_login c2s_sasl_login(const struct c2s_sasl *s, struct span user);

@@ -69,8 +69,8 @@ struct c2s {
     uint32_t bind_cost;              /* held in the scheduler until the answer */
     uint32_t time_left_ms;           /* of the login deadline, while it is paused */
     enum xmpp_stream_action batched; /* bind or resume, while in the login batch */
+    struct xmpp_login login;         /* c2s_sasl_login() */
     bool is_sso;                     /* c2s_sasl_is_sso() */
-    bool is_password_login;          /* c2s_sasl_is_password_login() */
     bool is_coming;                  /* counted in the login batch's coming_count */
 
     /* Login deadline; after login, the idle timer that frees the parser. */

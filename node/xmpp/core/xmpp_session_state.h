@@ -7,6 +7,7 @@
 
 #include <stdbool.h>
 #include <stdint.h>
+#include <sys/socket.h>
 
 #include "base/event/wheel.h"
 #include "base/sys/token_bucket.h"
@@ -14,8 +15,10 @@
 #include "base/util/span.h"
 #include "node/im/schedule/scheduler.h"
 #include "node/im/session/session.h"
+#include "node/xmpp/core/xmpp_login.h"
 #include "proto/xmpp/stream/stream_error.h"
 
+struct auth_penalty;
 struct xmpp_cpu_limit_item;
 struct xmpp_session;
 
@@ -73,12 +76,14 @@ struct xmpp_session {
     struct im *im;
     struct im_worker *worker;
     struct stream_channel *channel;
-    char *user;             /* bare JID */
-    char *lang;             /* of the stream; "" if not given */
-    uint64_t login_index;   /* for read_is_login_outdated() */
-    uint64_t archive_tag;   /* read_archive_id_tag() */
-    bool is_sso;            /* logged in by single sign-on */
-    bool is_password_login; /* not by a token or a certificate */
+    char *user;           /* bare JID */
+    char *lang;           /* of the stream; "" if not given */
+    uint64_t login_index; /* for read_is_login_outdated() */
+    uint64_t archive_tag; /* read_archive_id_tag() */
+    bool is_sso;          /* logged in by single sign-on */
+    struct xmpp_login login;
+    struct sockaddr_storage peer;
+    struct auth_penalty *penalty;
     char *address, *tls;
     const char *transport;
     char *failover_target; /* failover target as host:port; kept until sent to the client */

@@ -6,6 +6,7 @@
 
 #include "admin/access/audit_trail.h"
 #include "admin/admin_local_call.h"
+#include "base/event/loop.h"
 #include "base/event/pool.h"
 #include "base/sys/entropy.h"
 #include "base/util/arena.h"
@@ -15,13 +16,17 @@
 #include "base/util/strbuf.h"
 #include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/directory/directory_password.h"
+#include "cluster/services/edge/edge_policy.h"
 #include "node/auth/auth_account.h"
+#include "node/auth/auth_penalty.h"
+#include "node/auth/fast_token.h"
 #include "node/im/core/im.h"
 #include "node/im/core/session_state.h"
 #include "node/xmpp/core/xmpp_iq.h"
 #include "node/xmpp/core/xmpp_session_state.h"
 #include "node/xmpp/iq/iq_command.h"
 #include "proto/auth/verifier_record.h"
+#include "proto/xmpp/core/dataform.h"
 #include "proto/xmpp/core/stanza_error.h"
 #include "proto/xmpp/core/xmpp_ns.h"
 #include "proto/xmpp/ext/register_stanza.h"
@@ -42,6 +47,9 @@ struct iq_account_change {
     uint8_t salts[VERIFIER_RECORD_SALTS_SIZE];
     char *password;
     size_t password_size;
+    struct strbuf old_password; /* empty: the login has proved the password */
+    struct scram_verifier old_verifier;
+    bool is_old_wrong;
     int rc;
     struct verifier_record_set set;
 };
@@ -56,6 +64,8 @@ static void account_change_free(struct iq_account_change *change)
 {
     account_wipe(span_of(change->password, change->password_size));
     free(change->password);
+    strbuf_wipe(&change->old_password);
+    scram_verifier_wipe(&change->old_verifier);
     verifier_record_wipe(&change->set);
     strbuf_done(&change->ticket);
     free(change);
@@ -64,6 +74,11 @@ static void account_change_free(struct iq_account_change *change)
 static void account_change_work(struct pool_job *job)
 {
     struct iq_account_change *change = CONTAINER_OF(job, struct iq_account_change, job);
+    change->is_old_wrong =
+        change->old_password.size > 0 &&
+        !scram_verifier_matches(&change->old_verifier, strbuf_span(&change->old_password));
+    if (change->is_old_wrong)
+        return;
     change->rc = verifier_record_derive(span_of(change->password, change->password_size),
                                         SCRAM_VERIFIER_ALL, change->iterations, change->salts,
                                         &change->set);
@@ -117,6 +132,20 @@ static void account_change_put(struct iq_account_change *change)
     session_put_user(s, change->n, &put, strbuf_span(&change->ticket), account_change_done);
 }
 
+static uint64_t account_now_ms(const struct xmpp_session *f)
+{
+    return loop_now_ms(im_worker_loop(f->worker));
+}
+
+/* A wrong old_password counts as a failed login. */
+static void account_change_refuse_old(const struct iq_account_change *change)
+{
+    const struct xmpp_session *f = change->xmpp;
+    auth_penalty_failed(f->penalty, span_text(f->user), &f->peer, account_now_ms(f));
+    account_audit(f, RPC_STATUS_PERMISSION_DENIED, "the current password is wrong");
+    account_change_fail(change, STANZA_ERROR_NOT_AUTHORIZED);
+}
+
 static void account_change_derived(struct message *message, void *owner)
 {
     struct iq_account_change *change =
@@ -125,7 +154,9 @@ static void account_change_derived(struct message *message, void *owner)
 
     if (change->xmpp) {
         change->xmpp->account_change = NULL;
-        if (change->rc < 0) /* SASLprep rejects the password, or it is too long */
+        if (change->is_old_wrong)
+            account_change_refuse_old(change);
+        else if (change->rc < 0) /* SASLprep rejects the password, or it is too long */
             account_change_fail(change, STANZA_ERROR_NOT_ACCEPTABLE);
         else
             account_change_put(change);
@@ -139,11 +170,80 @@ static void account_change_dropped(struct message *message)
     account_change_free(CONTAINER_OF(message, struct iq_account_change, job.done));
 }
 
-static void account_change_start(struct xmpp_iq *iq, struct span password)
+/* The local part of the user's own address. */
+static struct span account_local(const struct xmpp_session *f)
+{
+    const struct span user = span_text(f->user);
+    return span_first(user, span_index(user, '@'));
+}
+
+static void account_refuse(const struct xmpp_iq *iq, enum stanza_error_condition condition,
+                           const char *text, const char *audit_message)
+{
+    account_audit(iq->xmpp, RPC_STATUS_PERMISSION_DENIED, audit_message);
+    xmpp_iq_fail_with(iq, stanza_error_node(iq->arena, condition, text));
+}
+
+/* Refuses the request with the form that asks for the current password.
+ *
+ * Clients with FAST tokens, such as Conversations, do not show that form, and use their stored
+ * password only when the token fails. So the token is invalidated and the stream is reset. The
+ * client then logs in with the password, and its user's next attempt succeeds. */
+static void account_ask_for_password(const struct xmpp_iq *iq)
 {
     struct xmpp_session *f = iq->xmpp;
+    const bool is_fast = f->login.kind == XMPP_LOGIN_FAST;
+    const char *text = is_fast ? "Try again when your client has reconnected"
+                               : "Enter your current password to change it";
+    struct xml_node *reply = stanza_new(iq->arena, STANZA_IQ, STANZA_ERROR, iq->stanza->to,
+                                        iq->stanza->from, iq->stanza->id);
+
+    xml_node_add(reply, register_stanza_change_form(iq->arena, account_local(f)));
+    xml_node_add(reply, stanza_error_node(iq->arena, STANZA_ERROR_NOT_AUTHORIZED, text));
+    account_audit(f, RPC_STATUS_PERMISSION_DENIED, "the login did not use the password");
+    xmpp_iq_write(iq, reply);
+    session_handled(f->session, iq->n);
+    if (!is_fast)
+        return;
+    fast_token_invalidate(im_replica(f->im), im_worker_loop(f->worker), f->user,
+                          span_of(f->login.agent, sizeof(f->login.agent)));
+    xmpp_session_fail(f, STREAM_ERROR_RESET, "log in with your password to change it");
+}
+
+/* Whether the login has proved the current password, or old_password may be checked now.
+ * Otherwise it refuses the request. verifier: of the current password, or NULL. */
+static bool account_admit(const struct xmpp_iq *iq, struct span old_password,
+                          const struct scram_verifier *verifier)
+{
+    const struct xmpp_session *f = iq->xmpp;
+    uint64_t delay_ms = 0;
+
+    if (old_password.size == 0 && f->login.kind == XMPP_LOGIN_PASSWORD)
+        return true;
+    if (!verifier)
+        account_refuse(iq, STANZA_ERROR_NOT_AUTHORIZED,
+                       "Only an administrator can set your first password",
+                       "the account has no password");
+    else if (edge_policy_has(&f->peer, EDGE_NO_PASSWORD))
+        account_refuse(iq, STANZA_ERROR_NOT_AUTHORIZED,
+                       "Passwords are not accepted from outside", "the client is outside");
+    else if (old_password.size == 0)
+        account_ask_for_password(iq);
+    else if (auth_penalty_ask_within(f->penalty, span_text(f->user), &f->peer,
+                                     account_now_ms(f), 0, &delay_ms) < 0)
+        account_refuse(iq, STANZA_ERROR_RESOURCE_CONSTRAINT,
+                       "Too many wrong passwords; try again later", "too many wrong passwords");
+    else
+        return true;
+    return false;
+}
+
+static void account_change_start(struct xmpp_iq *iq, const struct register_stanza *wanted)
+{
+    struct xmpp_session *f = iq->xmpp;
+    const struct span password = wanted->password;
     struct cluster_settings settings;
-    struct auth_account account;
+    struct auth_account account = {0};
     struct object_error error;
     if (auth_account_find(xmpp_iq_view(iq), AUTH_ACCOUNT_ADDRESS, iq->requester, iq->arena,
                           &account) == 1 &&
@@ -151,13 +251,9 @@ static void account_change_start(struct xmpp_iq *iq, struct span password)
         xmpp_iq_fail(iq, STANZA_ERROR_NOT_ALLOWED); /* LDAP manages the password */
         return;
     }
-    if (!f->is_password_login) {
-        const char *reason = "Log in with your current password to change it";
-        account_audit(f, RPC_STATUS_PERMISSION_DENIED, "the login did not use the password");
-        xmpp_iq_fail_with(iq,
-                          stanza_error_node(iq->arena, STANZA_ERROR_NOT_AUTHORIZED, reason));
+    const struct scram_verifier *verifier = auth_account_verifier(&account, 0);
+    if (!account_admit(iq, wanted->old_password, verifier))
         return;
-    }
     directory_password_settings(xmpp_iq_view(iq), f->user, &settings);
     if (!directory_password_check(&settings, password,
                                   account.name ? account.directory.user_id : "", f->user,
@@ -177,6 +273,10 @@ static void account_change_start(struct xmpp_iq *iq, struct span password)
         .iterations = settings.auth_iterations,
         .password = mem_text(password.ptr, password.size),
         .password_size = password.size};
+    if (verifier && wanted->old_password.size > 0) {
+        strbuf_add(&change->old_password, wanted->old_password);
+        change->old_verifier = *verifier;
+    }
     entropy_fill(change->salts, sizeof(change->salts));
     xmpp_iq_ticket(iq, &change->ticket);
     if (pool_submit(f->pool, &change->job) < 0) {
@@ -197,13 +297,6 @@ void iq_account_cancel(struct xmpp_session *f, bool has_session)
     if (has_session)
         account_change_fail(change, STANZA_ERROR_RESOURCE_CONSTRAINT);
     change->xmpp = NULL;
-}
-
-/* The local part of the user's own address. */
-static struct span account_local(const struct xmpp_session *f)
-{
-    const struct span user = span_text(f->user);
-    return span_first(user, span_index(user, '@'));
 }
 
 static bool account_is_own(const struct xmpp_session *f, struct span username)
@@ -242,18 +335,32 @@ static void account_set(struct xmpp_iq *iq, const struct register_stanza *wanted
     else if (iq->xmpp->account_change) /* one at a time */
         xmpp_iq_fail(iq, STANZA_ERROR_RESOURCE_CONSTRAINT);
     else
-        account_change_start(iq, wanted->password);
+        account_change_start(iq, wanted);
 }
 
-/* Wipes the password in the stanza, whose arena is freed without wiping. */
+static void account_wipe_text(const struct xml_node *element)
+{
+    for (const struct xml_node *c = element ? element->first_child : NULL; c; c = c->next)
+        account_wipe(c->text);
+}
+
+static void account_wipe_field(const struct xml_node *form, const char *var)
+{
+    const struct xml_node *field = form ? dataform_field(form, var) : NULL;
+    account_wipe_text(field ? xml_node_child(field, "value", XMPP_NS_DATA) : NULL);
+}
+
+/* Wipes the passwords in the stanza, whose arena is freed without wiping. */
 static void account_wipe_stanza(const struct xml_node *payload,
                                 const struct register_stanza *wanted)
 {
-    const struct xml_node *password = xml_node_child(payload, "password", XMPP_NS_REGISTER);
-    for (const struct xml_node *c = password ? password->first_child : NULL; c; c = c->next)
-        account_wipe(c->text);
-    if (wanted->request == REGISTER_STANZA_PASSWORD) /* a copy, if the text was split */
+    account_wipe_text(xml_node_child(payload, "password", XMPP_NS_REGISTER));
+    account_wipe_field(dataform_find(payload), "password");
+    account_wipe_field(dataform_find(payload), "old_password");
+    if (wanted->request == REGISTER_STANZA_PASSWORD) { /* copies, if the text was split */
         account_wipe(wanted->password);
+        account_wipe(wanted->old_password);
+    }
 }
 
 void iq_account_handle(struct xmpp_iq *iq, const struct xml_node *payload)

@@ -2,9 +2,9 @@
 /* Password change for the logged-in user with jabber:iq:register (XEP-0077, 3.3). This module
  * neither creates nor deletes accounts.
  *
- * Only a stream that has authenticated with the current password may change it. A token or a
- * certificate can be revoked, and would otherwise yield a password that outlasts it. Each
- * change is logged and audited.
+ * The client must prove the current password, at its login or in the form field old_password.
+ * A token or a certificate can be revoked, and would otherwise yield a password that outlasts
+ * it. Each change is logged and audited.
  *
  * The verifiers are derived on the thread pool, and the session's later durable stanzas wait
  * meanwhile. After the commit this session continues and the user's other sessions end with

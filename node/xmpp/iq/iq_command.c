@@ -179,7 +179,7 @@ static void command_start(struct xmpp_iq *iq, const struct adhoc *adhoc,
     run->adhoc.node = arena_copy(&run->arena, adhoc->node);
     run->adhoc.session_id = arena_copy(&run->arena, adhoc->session_id);
     run->plan.command = command;
-    run->plan.is_token_login = !iq->xmpp->is_password_login;
+    run->plan.is_token_login = iq->xmpp->login.kind != XMPP_LOGIN_PASSWORD;
     if (adhoc->form) {
         run->plan.form = xml_node_copy(&run->arena, adhoc->form);
         command_wipe_form(adhoc->form);

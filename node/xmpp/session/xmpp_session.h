@@ -11,10 +11,13 @@
 
 #include <stdbool.h>
 #include <stdint.h>
+#include <sys/socket.h>
 
 #include "base/util/span.h"
+#include "node/xmpp/core/xmpp_login.h"
 
 struct admin_server;
+struct auth_penalty;
 struct im;
 struct stream_channel;
 struct pool;
@@ -23,10 +26,12 @@ struct xmpp_metrics;
 
 /* The authenticated client. Borrowed for the call. */
 struct xmpp_session_client {
-    struct span user;                    /* normalized bare JID */
-    uint64_t login_index;                /* for read_is_login_outdated() */
-    bool is_sso;                         /* logged in by single sign-on */
-    bool is_password_login;              /* not by a token or a certificate */
+    struct span user;     /* normalized bare JID */
+    uint64_t login_index; /* for read_is_login_outdated() */
+    bool is_sso;          /* logged in by single sign-on */
+    struct xmpp_login login;
+    struct sockaddr_storage peer;
+    struct auth_penalty *penalty;        /* throttles wrong passwords; outlives the front end */
     struct span lang;                    /* xml:lang of the stream, or SPAN_NONE */
     struct span address;                 /* of the client: "192.0.2.1:50000" */
     struct span tls;                     /* "TLSv1.3" */

@@ -8,15 +8,16 @@
 #include "proto/xmpp/core/stanza_error.h"
 
 enum register_stanza_request {
-    REGISTER_STANZA_PASSWORD, /* username and password */
+    REGISTER_STANZA_PASSWORD, /* username and password, as elements or in a form */
     REGISTER_STANZA_REMOVE,
     REGISTER_STANZA_MALFORMED,
 };
 
 struct register_stanza {
     enum register_stanza_request request;
-    struct span username; /* a local part, not normalized */
-    struct span password; /* in the arena or node: the caller wipes what it copies */
+    struct span username;     /* a local part, not normalized */
+    struct span password;     /* in the arena or node: the caller wipes what it copies */
+    struct span old_password; /* likewise; empty unless the request is a form */
 };
 
 /* Reads the `<query/>` of an IQ set. */
@@ -25,6 +26,9 @@ void register_stanza_parse(const struct xml_node *query, struct arena *arena,
 
 /* The `<query/>` that answers an IQ get from the logged-in user with this local part. */
 struct xml_node *register_stanza_form(struct arena *arena, struct span username);
+
+/* The `<query/>` with the form that asks for the current password (XEP-0077, 3.3). */
+struct xml_node *register_stanza_change_form(struct arena *arena, struct span username);
 
 /* ---- Before authentication ------------------------------------------------------------- */
 

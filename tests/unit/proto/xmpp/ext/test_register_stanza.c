@@ -4,7 +4,12 @@
 
 #include "proto/xmpp/ext/register_stanza.h"
 
-#define Q(in) "<query xmlns='jabber:iq:register'>" in "</query>"
+#define Q(in)             "<query xmlns='jabber:iq:register'>" in "</query>"
+#define FIELD(var, value) "<field var='" var "'><value>" value "</value></field>"
+#define FORM(type, old)                                                                        \
+    Q("<x xmlns='jabber:x:data' type='" type                                                   \
+      "'>" FIELD("FORM_TYPE", "jabber:iq:register:changepassword") FIELD("username", "a")      \
+          old FIELD("password", "p w") "</x>")
 
 struct register_case {
     const char *name;
@@ -16,6 +21,11 @@ static const struct register_case cases[] = {
     {"no username", Q("<password>p</password>"), REGISTER_STANZA_MALFORMED},
     {"empty username", Q("<username/><password>p</password>"), REGISTER_STANZA_MALFORMED},
     {"empty password", Q("<username>a</username><password/>"), REGISTER_STANZA_MALFORMED},
+    {"form", FORM("submit", FIELD("old_password", "o")), REGISTER_STANZA_PASSWORD},
+    {"cancelled form", FORM("cancel", FIELD("old_password", "o")), REGISTER_STANZA_MALFORMED},
+    {"form without old_password", FORM("submit", ""), REGISTER_STANZA_MALFORMED},
+    {"empty old_password", FORM("submit", FIELD("old_password", "")),
+     REGISTER_STANZA_MALFORMED},
     {"nothing", Q(""), REGISTER_STANZA_MALFORMED},
     {"removal", Q("<remove/>"), REGISTER_STANZA_REMOVE},
 };
