@@ -48,7 +48,7 @@ struct settings_table {
 
 /* The offset of a field. A field of another type than c_type does not compile. */
 #define SETTINGS_OFFSET(type, field, c_type)                                                   \
-    _Generic(((type *)NULL)->field, c_type : offsetof(type, field))
+    _Generic(((type *)NULL)->field, __typeof__(c_type) : offsetof(type, field))
 #define SETTINGS_FIELD(type_, field_, c_type_, kind_, name_, standard_, help_, ...)            \
     {                                                                                          \
         .name = (name_), .help = (help_), .type = (kind_),                                     \
