@@ -10,7 +10,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 from cases import Skip, case, expect
 from proxy import Proxy
-from server import DOMAIN, Server
+from server import DOMAIN, Server, old_default
 from wire import can_sign_in
 
 try:
@@ -62,6 +62,7 @@ def wrong_password():
 
 
 @case
+@old_default(server, "roster.auto_accept")
 def presence_and_roster():
     alice, bob = enter("alice"), enter("bob")
     befriend(alice, bob)

@@ -206,6 +206,7 @@ def zeep_configuration_and_logout():
 
 
 @case
+@old_default(node, "roster.auto_accept")
 def zeep_reads_status_and_public_properties():
     soap, wire = Soap("alice"), signed_in(node(), "alice")
     (server,) = soap("get-cluster-info")

@@ -75,6 +75,7 @@ def console(one):
 def friends(*names):
     """Two who have not met yet: each asks, each says yes."""
     one, other = [Profanity(name).enter() for name in names]
+    server().ctl("setting", "set", "roster.auto_accept", "false")
     for asks, answers in ((one, other), (other, one)):
         console(answers)
         asks.type(f"/sub request {answers.user}@{DOMAIN}")

@@ -16,7 +16,7 @@ from cases import case, expect, wait_for
 from kerberos import CLIENT as PRINCIPAL
 from kerberos import Realm
 from provisioning import Axl, add_app_user, ctl_json, findings
-from server import DOMAIN, Cluster, Server
+from server import DOMAIN, Cluster, Server, old_default
 from sip import Agent, pidf
 from sip_site import metric, setting, sip_users, trunk
 from wire import CLIENT, signed_in
@@ -143,13 +143,14 @@ def radicale_event_reaches_xmpp_and_sip_watchers():
 
         odd = (f'DTSTART;TZID="(UTC+01:00) Brussel":{iso(time.time(), "%Y%m%d")}T000000',)
         radicale.put(f"/{user}/work/odd.ics", *odd, "DURATION:P2D")
-        radicale.put(f"/{user}/work/daily.ics", *series, "X-MICROSOFT-CDO-BUSYSTATUS:OOF")
-        read = ctl_json(node(), "calendar", "refresh", user)
-        expect(read["state"] == "free" and "Brussel" in read["skipped"], read)
+        with setting(node(), "presence.show_out_of_office", "false"):
+            radicale.put(f"/{user}/work/daily.ics", *series, "X-MICROSOFT-CDO-BUSYSTATUS:OOF")
+            read = ctl_json(node(), "calendar", "refresh", user)
+            expect(read["state"] == "free" and "Brussel" in read["skipped"], read)
         wait_for("finding", lambda: "calendar.event" in findings(node(), "calendar"), LIMIT_S)
-        with setting(node(), "presence.show_out_of_office", "true"):
-            s.sees(user, ABSENT)
-        s.sees(user, "available")
+        s.sees(user, ABSENT)
+        with setting(node(), "presence.show_out_of_office", "false"):
+            s.sees(user, "available")
 
         node().ctl("calendar", "update", "main", "--password-stdin", stdin="wrong")
         refused("HTTP 401", "calendar", "refresh", user)
@@ -157,6 +158,7 @@ def radicale_event_reaches_xmpp_and_sip_watchers():
 
 
 @case
+@old_default(node, "presence.show_out_of_office")
 def graph_paging_tokens_and_missing_mailboxes():
     with scene(8) as s:
         user, tentative, *others = s.users
@@ -219,7 +221,7 @@ def ews_with_basic_and_ntlm():
 
 @case
 def a_domain_with_exchange_server_and_microsoft_365():
-    with scene(3, 2) as s, setting(node(), "presence.show_out_of_office", "true"):
+    with scene(3, 2) as s:
         cloud, local, missing = s.users
         graph, exchange = s.start(Graph), s.start(Exchange)
         graph.events[mail(cloud)] = now() + now("oof")

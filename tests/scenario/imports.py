@@ -14,11 +14,12 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 import cases
 import client_view as view
 from cases import case, expect, wait_for
-from people import bare, close, server, with_settings
+from people import bare, close, server, shared_settings, with_settings
 from portable import scram
 from server import DOMAIN, PASSWORD
 from wire import SASL, Wire, can_sign_in, show, signed_in
 
+shared_settings["deletion.grace_days"] = "0"  # so that a purge deletes at once
 PUBSUB = view.PUBSUB
 
 

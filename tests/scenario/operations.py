@@ -25,7 +25,8 @@ from cases import case, expect, wait_for
 from clusterwork import DEGRADED, OK, REFUSED, UNREACHABLE, USAGE, close, cluster, replace, says
 from node_time import move_time
 from provisioning import ctl_json
-from server import ADMIN_PORT, DOMAIN, PASSWORD, Cluster, Server, free_address, make_certificate
+from server import (ADMIN_PORT, DOMAIN, PASSWORD, Cluster, Server, free_address,
+                    make_certificate, old_default)
 from wire import CLIENT, STREAM, Wire, signed_in
 
 RECOVER = "--recover-lost-majority"
@@ -190,6 +191,7 @@ def restart(node):
 
 
 @case
+@old_default(cluster, "failover.refuse_connections")
 def a_drained_node_blocks_the_next_restart():
     made = cluster()
     n1, n2, _ = made.nodes
@@ -351,6 +353,7 @@ def host_names_appear_in_every_url_and_record():
         expect(f"n2.{DOMAIN}" not in zone, zone)
         listed = made.status(n1)["nodes"][1]
         expect((listed["host"], listed["consoleUrl"]) == (n2.host, f"https://{n2.host}:9443/"))
+        n1.ctl("setting", "set", "failover.refuse_connections", "false")
         n1.ctl("node", "drain", "n2")
         expect(redirect_of(n2) == f"{n1.host}:5222")
 

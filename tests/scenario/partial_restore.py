@@ -21,6 +21,9 @@ from uploads import expect_downloads, stored, upload
 from wire import CLIENT, Wire, signed_in
 
 DESK = f"desk@conference.{DOMAIN}"
+# During a grace period, what was removed returns by `deleted restore`, and not from a backup.
+NO_GRACE = {"deletion.grace_days": "0"}
+clusterwork.shared_settings.update(NO_GRACE)
 
 
 def passphrase(node):
@@ -93,7 +96,7 @@ def remove_and_restore(node, source):
 
 @case
 def a_user_and_a_room_return_from_a_scheduled_backup():
-    with contextlib.closing(Server()) as node:
+    with contextlib.closing(Server(settings=NO_GRACE)) as node:
         uma, _ = populate(node.start())
         url = upload(node, uma, b"a file")
         source = (node.folder / "data/target", *passphrase(node))
@@ -155,7 +158,7 @@ def conflicts_and_erasures_are_named():
 
 @case
 def retention_is_named():
-    with contextlib.closing(Server()) as node:
+    with contextlib.closing(Server(settings=NO_GRACE)) as node:
         (node.folder / "old.xml").write_text(
             f"<server-data xmlns='urn:xmpp:pie:0'><host jid='{DOMAIN}'><user name='uma' "
             "password='a long password'><archive xmlns='urn:xmpp:pie:0#mam'>"

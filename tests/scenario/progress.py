@@ -184,6 +184,7 @@ def an_impaired_node_refuses_connections():
 def every_report_agrees_on_a_hung_disk():
     with nodes(3) as made, watched_by_systemd(made.nodes[1]):
         sick = made.nodes[1]
+        sick.ctl("setting", "set", "failover.refuse_connections", "false")  # it then redirects
         with chat_on(made, sick) as chat:
             hang(sick)
             wait_reported(made, sick, HUNG, made.nodes)

@@ -141,7 +141,7 @@ def nothing_administrative_is_reachable():
                 status, _ = fetch(base + path, method, Host=host)
                 expect(status in (403, 404, 405), base, host, path, status)
         expect(fetch(f"{base}/cucm-uds/version", Host=DOMAIN)[0] in (403, 404))
-        with old_default(lambda s=s: s.t1, "uds.require_authentication"):
+        with old_default(lambda: (s.n1, s.t1), "uds.require_authentication"):
             expect(fetch(f"{base}/cucm-uds/users?name=b")[0] == 401, "a search without a login")
         for path in ("/chat/site.json", "/.well-known/host-meta", "/xmpp-websocket", "/http-bind"):
             status, text = fetch(base + path, Host="other.test")
@@ -315,12 +315,11 @@ def nginx_passes_each_kind_of_client_to_the_node_that_is_not_drained():
             session = session_of(kind, source := free_address())
             expect(session["node"] == "n2" and session["address"].startswith(source), session)
     finally:
-        for node in (s.n1, s.t1):
-            node.ctl("setting", "set", "failover.refuse_connections", "false")
         s.n1.ctl("node", "fallback", "n1")
 
 
 @case
+@old_default(lambda: (site().n1, site().t1), "failover.refuse_connections")
 def a_drained_node_fails_the_health_check_and_redirects_nobody():
     s = balanced("passthrough")
     ready = f"https://{s.n1.address}:{s.port}/readyz"

@@ -379,7 +379,7 @@ def logins_continue_when_a_node_stops():
     for name in (f"central/{s.n2.address}", "xmpp/im2"):
         wait_for(name, lambda name=name: f"{name} is DOWN" in log.read_text(), 60)
     token = tokens.get_tokens(s.t1, "alice")["access_token"]
-    expect(soap_login(s.n2, "alice", token))
+    expect(soap_login(s.n2, "alice", token), s.n1.tail(), log.read_text()[-2000:])
     for _ in range(4):
         source = via(s.public, free_address())
         expect(tokens.attempt(source, tokens.oauthbearer(token)) == "success")

@@ -287,11 +287,13 @@ def check_table(depth):
 
 
 @case
+@old_default(central, "directory.lock_synced_fields")
 def sequences_of_two_calls():
     check_table(2)
 
 
 @case
+@old_default(central, "directory.lock_synced_fields")
 def sequences_of_three_calls():
     check_table(3)
 

@@ -18,7 +18,7 @@ import occupant
 import web_client as chat
 from browser import Browser
 from cases import case, expect, wait_for
-from server import DOMAIN, PASSWORD, ROOT, Server
+from server import DOMAIN, PASSWORD, ROOT, Server, old_default
 from web_client import MORE, look
 from wire import CLIENT, signed_in
 
@@ -166,6 +166,7 @@ def write_in_the_room(s, page):
 
 
 @case
+@old_default(lambda: site().node, "roster.auto_accept")
 def screens_of_a_working_day():
     s = site()
     with page_of() as page:

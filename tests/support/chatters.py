@@ -20,10 +20,12 @@ SWITCH_INTERVAL_S = 0.5
 
 
 def log_in_at(node, user):
-    """A node that has just recovered redirects its clients until they have fallen back."""
+    """A node that has just recovered refuses or redirects clients until its fallback."""
     def attempt():
         try:
             return signed_in(node, user, has_presence=False)
+        except ConnectionRefusedError:
+            return None
         except AssertionError as error:
             if "see-other-host" not in str(error):
                 raise

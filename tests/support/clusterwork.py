@@ -9,6 +9,7 @@ from server import DOMAIN, Cluster
 from wire import CLIENT, SM, SM_NS, Wire, signed_in
 
 clusters = []  # that close() ends
+shared_settings = {}  # what a script changes of the manual's settings, before its first case
 OK, REFUSED, USAGE, UNREACHABLE, DEGRADED = range(5)  # exit codes of presencectl
 
 
@@ -16,7 +17,7 @@ def cluster():
     """Three nodes for all cases of a script that leave them as they found them. alice and bob are in
     each other's rosters, and every node knows it."""
     if not clusters:
-        clusters.append(Cluster(3))
+        clusters.append(Cluster(3, settings=shared_settings))
         first = clusters[0].nodes[0]
         first.add_users("alice", "bob", "carol")
         first.ctl("user", "link", "alice", "bob")

@@ -105,7 +105,7 @@ def notify_without_presence(publisher, reader):
 def open_room(owner):
     room = f"r{word()[:8]}@conference.{owner.domain}"
     occupant.entered(owner, room, "Owner")
-    expect(occupant.configure(owner, room).get("type") == "result")
+    expect(occupant.configure(owner, room, whois="moderators").get("type") == "result")
     return room
 
 

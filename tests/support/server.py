@@ -251,17 +251,20 @@ tls:
         self.is_formed = True
         if self.role != "witness":
             self.wait_clients()
-        wait_ready(f"health report of {self.name} on {other.name}",
-                   lambda: other.has_report_of(self), START_LIMIT_S)
+        name = self.status()["nodeName"]
+        wait_ready(f"health report of {name} on {other.name}", lambda: other.has_report_of(name),
+                   START_LIMIT_S)
         return self
 
-    def has_report_of(self, node):
-        """Whether the node's last health report is from after its start. `cluster status` shows
+    def status(self):
+        return json.loads(self.ctl("cluster", "status", "-o", "json", may_fail=True).stdout or "{}")
+
+    def has_report_of(self, name):
+        """Whether that node's last health report is from after its start. `cluster status` shows
         that report, which can be a second old."""
-        status = self.ctl("cluster", "status", "-o", "json", may_fail=True).stdout
-        return any(row["name"] == node.name and int(row.get("heardUs", 0))
+        return any(row["name"] == name and int(row.get("heardUs", 0))
                    and not row.get("reason", "").startswith(STARTING_REASONS)
-                   for row in json.loads(status or "{}").get("nodes", []))
+                   for row in self.status().get("nodes", []))
 
     def flush(self):
         """Writes all that is committed to this node's state database. Without a quorum, a killed
