@@ -260,7 +260,7 @@ def pair_stops_and_the_remedy_keeps_the_spool():
 def single_node_stops():
     with contextlib.closing(Server().start()) as node:
         node.add_users("alice", "carol")
-        chat(node, 300)
+        chat(node, 1500)  # so that the damage, in the middle of the log, is behind the users
         node.kill()
         damage_log(node)
         node.spawn()

@@ -73,9 +73,10 @@ class Site(contextlib.ExitStack):
         def started(server):
             return self.enter_context(contextlib.closing(server)).start()
 
-        n1 = started(RelayedServer())
-        p1 = started(RelayedServer(name="p1", pki=n1.pki))
-        t1 = started(Telephony(pki=n1.pki))
+        settings = {"deletion.grace_days": "0"}  # in the model, a removal is final
+        n1 = started(RelayedServer(settings=settings))
+        p1 = started(RelayedServer(name="p1", pki=n1.pki, settings=settings))
+        t1 = started(Telephony(pki=n1.pki, settings=settings))
         self.nodes = {"n1": n1, "p1": p1, TELEPHONY: t1}
         self.directory = started(directory_kind(n1.pki))
         self.clients = {}  # account: (client, the account's epoch at the login)
