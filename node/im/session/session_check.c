@@ -7,6 +7,7 @@
 #include "node/im/core/session_state.h"
 #include "node/im/stream/pending_op.h"
 
+/* NOLINTBEGIN(readability-function-cognitive-complexity): each assert() counts as branches */
 static void session_check_safe_counts(const struct session *s)
 {
     const struct inbound_seq *in = &s->inbound;
@@ -59,6 +60,7 @@ static void session_check_op(const struct pending_op *op)
     assert(!op->is_spooling || (op->kind == PENDING_OP_MESSAGE && op->is_withdrawn));
     assert(!op->is_set_aside || op->kind == PENDING_OP_COMMAND);
 }
+/* NOLINTEND(readability-function-cognitive-complexity) */
 
 static void session_check_ops(const struct session *s)
 {
