@@ -88,6 +88,7 @@ enum {
     LEVEL_OWNERS_LEAVE = 4, /* unregistering from a room ends any affiliation */
     LEVEL_RECENT_ANNOUNCEMENTS = 4,
 
-    LEVEL_COPY_CONTENT = 5, /* a message is a copy only if its content is the same */
-    LEVEL_ROOM_MAKERS = 5,  /* a room forgets its creator when that user is removed */
+    LEVEL_COPY_CONTENT = 5,       /* a message is a copy only if its content is the same */
+    LEVEL_ROOM_MAKERS = 5,        /* a room forgets its creator when that user is removed */
+    LEVEL_SPOOLED_RECIPIENTS = 5, /* a spooled message names the sessions that confirmed it */
 };

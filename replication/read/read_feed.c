@@ -123,7 +123,8 @@ static int feed_derive(struct feed_merge *m, uint64_t index, const Store__Messag
     const struct span from = feed_bare(message->from), to = feed_bare(message->to);
     Store__FeedRow row = STORE__FEED_ROW__INIT;
 
-    if (message->is_past || message->is_delivered)
+    /* A delivered message that names the sessions which have it is still due to the others. */
+    if (message->is_past || (message->is_delivered && message->n_early == 0))
         return 0;
 
     row.kind =

@@ -24,6 +24,16 @@ int read_spool_committed(const struct statedb_view *view, uint64_t node_id,
     return rc < 0 ? rc : 0;
 }
 
+uint64_t read_spool_refused_us(const struct statedb_view *view, struct span user)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+    READ_OWNED Store__CountersRow *row = NULL;
+
+    keyspace_text(&key, KEYSPACE_GROUP, user);
+    const int rc = READ_ROW(view, KEYSPACE_COUNTERS, &key, store__counters_row, &row);
+    return rc == 1 ? row->resume_failed_us : 0;
+}
+
 enum { READ_SPOOL_MINUTE_US = 60 * 1000 * 1000 };
 
 void read_spool_minute_key(struct strbuf *key, uint32_t group, uint64_t committed_us)

@@ -21,6 +21,9 @@ enum {
 int read_spool_committed(const struct statedb_view *view, uint64_t node_id,
                          uint64_t *ret_sequence);
 
+/* When the store last learned of a refused resumption of the user; 0: never, or unknown. */
+uint64_t read_spool_refused_us(const struct statedb_view *view, struct span user);
+
 /* ArchiveRow.origin_hash for a message; never 0. It lets a search skip a row without reading
  * its message. */
 uint32_t read_spool_origin_hash(const Store__MessagePut *put);

@@ -76,6 +76,7 @@ struct packet {
     bool has_no_content;     /* only a chat state, a receipt or the like: never recorded */
     bool is_receipt;         /* from a client: may bypass the log (receipt_relay.h) */
     bool is_late;            /* it waited for a peer's link; stamp_us is when it was sent */
+    bool is_delivered;       /* stored from a spool after a device confirmed its early copy */
     struct span from;        /* normalized full JID */
     struct span to;          /* normalized bare or full JID */
     struct span id, lang, origin_id;

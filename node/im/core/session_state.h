@@ -84,17 +84,19 @@ struct session {
     struct scheduler_task expiry;   /* its resume window has ended */
     uint32_t end_cost;              /* held in the scheduler until its SessionEnd is answered */
     enum session_end end;
+    uint32_t refused_h;   /* of the request that set is_resume_refused */
     unsigned claim_count; /* claims in flight; not freed until they finish */
 
     bool is_window_closed;
     bool has_unsent_marks; /* its mirrored send marks wait for the end of the loop iteration */
     bool knows_muc;        /* its client joins rooms with the MUC element */
     bool is_pumping, is_diverting;
-    bool may_resend;     /* its bind followed a refused resumption */
-    bool may_have_moved; /* another node began to resume one of its user's sessions */
-    bool is_in_progress; /* in the worker's list */
-    bool is_safe_due;    /* its next update stores the safe count, also a mirrored one */
-    bool is_safe_sent;   /* other nodes have yet to acknowledge live_send_safe() */
+    bool may_resend;        /* its bind followed a refused resumption */
+    bool is_resume_refused; /* for lack of a quorum; until the next claim */
+    bool may_have_moved;    /* another node began to resume one of its user's sessions */
+    bool is_in_progress;    /* in the worker's list */
+    bool is_safe_due;       /* its next update stores the safe count, also a mirrored one */
+    bool is_safe_sent;      /* other nodes have yet to acknowledge live_send_safe() */
     bool is_resumable, is_resumable_stored;
     bool is_resuming; /* its claim is in flight; nothing else is proposed meanwhile */
     bool awaits_ack;  /* its queue stays frozen until its client answers (resumption.h) */

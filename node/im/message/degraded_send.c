@@ -19,47 +19,8 @@
 #include "replication/raft/level.h"
 #include "replication/read/read_compliance.h"
 #include "replication/read/read_node.h"
+#include "replication/read/read_spool.h"
 #include "replication/replica.h"
-
-enum { DEGRADED_SEND_AGAIN_MS = 1000 };
-
-/* Whether a message gets an early copy. Messages that the log would refuse get none. */
-static bool degraded_send_may_send(const struct pending_op *op)
-{
-    const struct session *s = op->session;
-    return im_is_local(s->worker->im, op->target) && span_is_none(op->packet->room) &&
-           !pending_op_is_transient(op) &&
-           !user_session_blocks(s->user, &s->live, READ_PRIVACY_OTHER, op->packet->to) &&
-           !span_equal(op->target, s->live.bare); /* messages to oneself can wait */
-}
-
-static void degraded_send_send(struct pending_op *op)
-{
-    struct session *s = op->session;
-    struct actor_msg *msg = actor_msg_new(ACTOR_MSG_PACKET);
-    const struct pending_op *former = TAILQ_BEFORE(&s->ops, op, entry);
-    while (former && !(former->packet && span_equal(former->target, op->target)))
-        former = TAILQ_BEFORE(&s->ops, former, entry);
-    actor_msg_add_user(msg, op->target);
-    msg->packet = packet_new(op->packet);
-    msg->packet->former_n = former ? former->n : 0;
-    msg->packet->bound_index = s->live.epoch ? s->live.bound_index : 0;
-    msg->after_index = s->live.last_put;
-    actor_msg_send(s->worker, msg);
-}
-
-static void degraded_send_early_copies(struct session *s)
-{
-    const uint64_t now_ms = im_worker_now_ms(s->worker);
-    TAILQ_EACH (op, &s->ops, entry) {
-        if (!op->packet || op->is_early_taken || op->is_spooling || now_ms < op->early_ms ||
-            !degraded_send_may_send(op))
-            continue;
-        op->early_ms =
-            now_ms + DEGRADED_SEND_AGAIN_MS; /* retry: the recipient may be offline */
-        degraded_send_send(op);
-    }
-}
 
 /* ---- Spooling --------------------------------------------------------------------------- */
 
@@ -127,22 +88,38 @@ static void degraded_send_spooled(void *arg, const char *refusal, uint64_t seque
     session_input_continue(s);
 }
 
+/* Whether the session has just begun after a resumption that this node or the store refused. */
+static bool degraded_send_may_be_resent(const struct session *s)
+{
+    const struct im_worker *w = s->worker;
+
+    if (!s->outbound.has_acks ||
+        im_worker_now_ms(w) - s->attached_ms >= DEGRADED_SEND_RESEND_MS)
+        return false;
+    if (s->may_resend)
+        return true;
+    const uint64_t refused_us = read_spool_refused_us(im_view(w->im), s->live.bare);
+    return refused_us &&
+           s->live.bound_us < refused_us + (uint64_t)DEGRADED_SEND_RESEND_MS * 1000;
+}
+
 static void degraded_send_spool(struct pending_op *op)
 {
     struct session *s = op->session;
     const bool may_move = s->is_resumable && !s->worker->degraded.is_total;
     /* Also in a pair, a client that has left may have a claim in flight at the other node. */
     const bool may_be_claimed = may_move || (s->is_resumable && !s->frontend);
+    const char *refusal = spool_send_refusal(s->worker, op->packet);
     const struct spool_send_options options = {
         .session_epoch = may_be_claimed ? s->live.epoch : 0,
         .was_proposed = op->epoch != 0,
-        .may_be_resent =
-            !pending_op_is_transient(op) && s->may_resend && s->outbound.has_acks &&
-            im_worker_now_ms(s->worker) - s->attached_ms < DEGRADED_SEND_RESEND_MS};
-    const char *refusal = spool_send_refusal(s->worker, op->packet);
+        .has_no_copy = refusal && op->epoch != 0 && !pending_op_is_transient(op),
+        .may_be_resent = !pending_op_is_transient(op) && degraded_send_may_be_resent(s)};
 
-    if (refusal && !(pending_op_is_transient(op) &&
-                     im_realm(s->worker->im, op->packet->to) == ROUTING_ELSEWHERE)) {
+    /* An unanswered proposal may still be committed, so only the store can refuse it. */
+    if (refusal && !options.has_no_copy &&
+        !(pending_op_is_transient(op) &&
+          im_realm(s->worker->im, op->packet->to) == ROUTING_ELSEWHERE)) {
         degraded_send_bounce(op, refusal);
         degraded_send_complete(op);
         return;
@@ -234,9 +211,11 @@ void degraded_send_divert(struct session *s)
 {
     const struct im_worker *w = s->worker;
     /* The log accepts no commands from a provisional session, and its claim may never
-     * commit. */
-    const bool is_spool_required =
-        spool_send_is_required(w) || (w->has_spool && s->live.epoch == 0);
+     * commit. A worker that stops does not wait until earlier messages have left the spool. */
+    const bool is_spool_required = spool_send_is_required(w) ||
+                                   (w->has_spool && s->live.epoch == 0) ||
+                                   (w->is_closing && s->spool_sequence &&
+                                    s->spool_sequence > spool_committed(w->im->config.spool));
 
     if ((!is_spool_required && !w->degraded.is_on) || s->is_diverting || s->is_fenced ||
         s->is_dropped)
@@ -273,8 +252,6 @@ void degraded_send_session(struct session *s)
 
     if (!send_marks_degrade(s) && s->frontend)
         session_teardown_disconnect(s);
-    if (!w->has_spool)
-        degraded_send_early_copies(s);
     if (s->live.epoch == 0 && !s->is_ending && !s->flushed_to &&
         live_session_takes_messages(&s->live))
         inbox_flush(s);
@@ -282,15 +259,4 @@ void degraded_send_session(struct session *s)
     if (w->has_spool && w->degraded.is_lasting && outbound_queue_waive_marks(&s->outbound))
         session_output_pump(s);
     session_input_moved(s);
-}
-
-void degraded_send_taken(struct session *s, uint64_t n, const struct send_marks_mark *by)
-{
-    struct pending_op *op = TAILQ_FIRST(&s->ops);
-    while (op && !(op->packet && op->n == n))
-        op = TAILQ_NEXT(op, entry);
-    if (!op)
-        return;
-    op->is_early_taken = true;
-    pending_op_add_mark(op, by);
 }

@@ -14,7 +14,6 @@
 struct im_worker;
 struct packet;
 struct pending_op;
-struct send_marks_mark;
 struct session;
 
 enum { DEGRADED_SEND_RESEND_MS = 30000 }; /* time after a login in which a client may resend */
@@ -40,8 +39,6 @@ bool degraded_send_is_acknowledged(const struct session *s);
 
 /* Called periodically in degraded mode. */
 void degraded_send_session(struct session *s);
-/* Without a spool: records that a recipient session was sent the early copy of stanza n. */
-void degraded_send_taken(struct session *s, uint64_t n, const struct send_marks_mark *by);
 
 /* Whether the log may still lack stanzas, or counts of the user's sessions, that this node
  * accepted without a quorum. */

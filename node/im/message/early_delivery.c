@@ -4,9 +4,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "base/util/mem.h"
 #include "node/im/core/actor_msg.h"
+#include "node/im/core/im_command.h"
 #include "node/im/core/im_worker.h"
 #include "node/im/core/session_state.h"
 #include "node/im/core/user.h"
@@ -20,6 +22,7 @@
 #include "replication/replica.h"
 
 enum { EARLY_DELIVERY_REQUEST_MS = 1000 }; /* until an unanswered request is repeated */
+enum { EARLY_DELIVERY_RESEND_US = 60 * 1000 * 1000 }; /* after a refused resumption */
 
 struct early_delivery_source {
     struct early_delivery_source *next;
@@ -40,6 +43,8 @@ struct early_delivery_copy {
     uint64_t seq;     /* its outbound sequence number; 0: not written */
     uint64_t content; /* of a spooled message with an ID: see early_delivery_resent() */
     uint64_t applied; /* this node's applied index when it was sent */
+    uint64_t sent_us;
+    uint64_t spool_node, spool_sequence;
     bool is_confirmed;
 };
 
@@ -96,11 +101,20 @@ static bool early_delivery_is_from_former(const struct im_worker *w, const struc
     if (memcmp(copy->identity.sender_id, p->sender_id, PACKET_SENDER_SIZE) == 0 ||
         read_session(im_view(w->im), span_of(p->sender_id, PACKET_SENDER_SIZE), &row) < 1)
         return false;
-    return row->bind_index <= copy->applied;
+    /* A node that was cut off had not applied the bind. */
+    return row->bind_index <= copy->applied || row->claimed_us < copy->sent_us;
+}
+
+/* Whether the store drops copies of the sender's messages, because a resumption was refused. */
+static bool early_delivery_may_be_resent(const struct im_worker *w, const struct packet *p)
+{
+    const uint64_t failed_us = read_spool_refused_us(im_view(w->im), im_bare(p->from));
+    return failed_us && p->stamp_us < failed_us + EARLY_DELIVERY_RESEND_US;
 }
 
 /* A message that was in flight when the quorum went is committed when it returns. Meanwhile its
- * sender may have resent it from a new session, and the client has that copy. Until the client
+ * sender may have resent it from a new session, and the client has that copy. Or the client has
+ * the copy of the original, and the resent message is the one that is stored. Until the client
  * confirms the copy, both the feed and the inbox can offer the stored message. */
 static struct early_delivery_copy *early_delivery_resent(const struct session *s,
                                                          const struct packet *p)
@@ -115,22 +129,22 @@ static struct early_delivery_copy *early_delivery_resent(const struct session *s
             continue;
         if (copy->row == p->index)
             return copy;
-        if (!found && !copy->row && early_delivery_is_from_former(s->worker, p, copy))
+        if (!found && !copy->row &&
+            (early_delivery_is_from_former(s->worker, p, copy) ||
+             early_delivery_may_be_resent(s->worker, p)))
             found = copy;
     }
     return found;
 }
 
-/* Whether the log has the sender's stanza n. With is_end_enough, also if it never will: the
- * session has ended, and its client resends elsewhere what was not stored. */
+/* Whether the log has the sender's stanza n, or the end of its session. */
 static bool early_delivery_has_stanza(const struct im_worker *w, const struct packet *p,
-                                      uint64_t n, bool is_end_enough)
+                                      uint64_t n)
 {
     READ_OWNED Store__SessionRow *row = NULL;
     if (read_session(im_view(w->im), span_of(p->sender_id, PACKET_SENDER_SIZE), &row) < 1)
-        return is_end_enough && p->bound_index &&
-               p->bound_index <= replica_applied(im_replica(w->im));
-    return row->durable_n >= n || (is_end_enough && row->ended_us);
+        return p->bound_index && p->bound_index <= replica_applied(im_replica(w->im));
+    return row->durable_n >= n || row->ended_us;
 }
 
 static bool early_delivery_has_new_holder(const struct im_worker *w, const struct packet *p)
@@ -141,28 +155,56 @@ static bool early_delivery_has_new_holder(const struct im_worker *w, const struc
            read_identity_digest(id) != p->spool_account;
 }
 
+/* A client resends first in its new session. The node that spooled the message may have been
+ * cut off, and then did not find the original. If the message is no duplicate, it is only
+ * delayed. */
+static bool early_delivery_has_original(const struct im_worker *w, const struct packet *p)
+{
+    Store__Spooled spooled = STORE__SPOOLED__INIT;
+    Store__MessagePut put;
+    uint64_t index = 0;
+    if (p->spool_node == w->im->config.node_id ||
+        inbound_seq_h(p->n) > INBOUND_SEQ_UNCOMMITTED_MAX)
+        return false;
+    im_command_borrow_put(w, p, &put);
+    if (span_is_none(p->origin_id))
+        put.origin_id = put.id;
+    put.spooled = &spooled;
+    spooled.session_id = (ProtobufCBinaryData){PACKET_SENDER_SIZE, UNCONST(p->sender_id)};
+    spooled.applied_index = replica_applied(im_replica(w->im));
+    spooled.n = p->n;
+    spooled.may_be_resent = true;
+    return read_spool_original(im_view(w->im), &put, READ_SPOOL_NEAR, 0, &index) == 1;
+}
+
 bool early_delivery_is_stored(const struct im_worker *w, const struct packet *p)
 {
     uint64_t committed = 0;
     if (p->spool_sequence == 0)
-        return early_delivery_has_stanza(w, p, p->n, true);
+        return early_delivery_has_stanza(w, p, p->n);
     (void)read_spool_committed(im_view(w->im), p->spool_node, &committed);
-    /* A message whose proposal got no answer is spooled, although it may be committed. */
-    return p->spool_sequence <= committed || early_delivery_has_stanza(w, p, p->n, false) ||
-           early_delivery_has_new_holder(w, p);
+    /* A message whose proposal got no answer is spooled, although it may be committed. After
+     * its session's end, the client may have resent it, and only the store can tell. */
+    return p->spool_sequence <= committed || early_delivery_has_stanza(w, p, p->n) ||
+           early_delivery_has_new_holder(w, p) || early_delivery_has_original(w, p);
+}
+
+static struct early_delivery_source *early_delivery_source_of(struct session *s, uint64_t node)
+{
+    struct early_delivery_source *source = s->early.sources;
+    while (source && source->node != node)
+        source = source->next;
+    if (!source) {
+        source = mem_zeroed(1, sizeof(*source));
+        *source = (struct early_delivery_source){.next = s->early.sources, .node = node};
+        s->early.sources = source;
+    }
+    return source;
 }
 
 bool early_delivery_follows(struct session *s, const struct packet *p, uint64_t previous)
 {
-    struct early_delivery_source *source = s->early.sources;
-    while (source && source->node != p->spool_node)
-        source = source->next;
-    if (!source) {
-        source = mem_zeroed(1, sizeof(*source));
-        *source =
-            (struct early_delivery_source){.next = s->early.sources, .node = p->spool_node};
-        s->early.sources = source;
-    }
+    struct early_delivery_source *source = early_delivery_source_of(s, p->spool_node);
     if (previous == 0 || previous == source->sequence) {
         source->sequence = p->spool_sequence;
         source->request_due_ms = 0;
@@ -191,8 +233,24 @@ static bool early_delivery_is_next(const struct session *s, const struct packet 
     }
     /* The stored predecessor must come through the feed first. Until then this copy is refused,
      * and its sender retransmits it. */
-    return early_delivery_has_stanza(s->worker, p, p->former_n, true) &&
+    return early_delivery_has_stanza(s->worker, p, p->former_n) &&
            s->worker->feed.position >= replica_applied(im_replica(s->worker->im));
+}
+
+/* A sender that changes nodes without a quorum can leave its message in two spools. The second
+ * copy is not sent. If it is a message of its own, it arrives when both are stored. */
+static bool early_delivery_is_in_two_spools(const struct session *s, const struct packet *p)
+{
+    const uint64_t content =
+        s->early.sources && p->spool_sequence ? early_delivery_content(p) : 0;
+    void *value = NULL;
+    for (size_t position = 0;
+         content && hashmap_next(&s->early.copies, &position, NULL, &value);) {
+        const struct early_delivery_copy *copy = value;
+        if (copy->content == content && copy->spool_node != p->spool_node)
+            return true;
+    }
+    return false;
 }
 
 bool early_delivery_begin(struct session *s, const struct packet *p,
@@ -200,12 +258,16 @@ bool early_delivery_begin(struct session *s, const struct packet *p,
 {
     const struct early_delivery_copy *known = early_delivery_find(s, p);
     if (known && known->is_confirmed && p->spool_sequence) /* the confirmation was lost */
-        spool_backlog_confirm(s->worker, s->live.bare, p->spool_node, p->spool_sequence);
-    if (known || !early_delivery_is_next(s, p))
+        spool_backlog_confirm(s->worker, s->live.bare, session_info_id(s), p->spool_node,
+                              p->spool_sequence);
+    if (known || !early_delivery_is_next(s, p) || early_delivery_is_in_two_spools(s, p))
         return false;
     struct early_delivery_copy *copy = mem_zeroed(1, sizeof(*copy));
     copy->identity = early_delivery_identity_of(p);
     copy->content = p->spool_sequence ? early_delivery_content(p) : 0;
+    copy->sent_us = wallclock_us();
+    copy->spool_node = p->spool_node;
+    copy->spool_sequence = p->spool_sequence;
     copy->applied = replica_applied(im_replica(s->worker->im));
     hashmap_set(&s->early.copies, early_delivery_key(&copy->identity), copy);
     item->early = copy;
@@ -262,8 +324,8 @@ void early_delivery_confirmed(struct session *s, const struct outbound_queue_ite
         return;
     copy->is_confirmed = true;
     if (item->packet->spool_sequence && !copy->row)
-        spool_backlog_confirm(s->worker, s->live.bare, item->packet->spool_node,
-                              item->packet->spool_sequence);
+        spool_backlog_confirm(s->worker, s->live.bare, session_info_id(s),
+                              item->packet->spool_node, item->packet->spool_sequence);
     if (copy->row)
         early_delivery_settle(s, copy, copy->row);
 }
@@ -274,6 +336,8 @@ bool early_delivery_stored(struct session *s, const struct packet *p)
     struct early_delivery_copy *copy = may_have_copy ? early_delivery_find(s, p) : NULL;
     if (may_have_copy && !copy)
         copy = early_delivery_find_retracted(s, p);
+    if (copy && copy->row && copy->row != p->index)
+        copy = NULL; /* it has stood for another message with the same content */
     const bool is_confirmed = packet_was_early(p, session_info_id(s)); /* per the log */
     if (!copy && !is_confirmed)
         copy = early_delivery_resent(s, p);
@@ -290,6 +354,69 @@ bool early_delivery_stored(struct session *s, const struct packet *p)
         early_delivery_mark(s, copy);
     return true;
 }
+
+/* ---- Copies of an abandoned session ----------------------------------------------------- */
+
+static void early_delivery_add_clone(struct hashmap *copies,
+                                     const struct early_delivery_copy *copy)
+{
+    if (hashmap_find(copies, early_delivery_key(&copy->identity)))
+        return;
+    struct early_delivery_copy *clone = mem_zeroed(1, sizeof(*clone));
+    *clone = *copy;
+    clone->row = 0;
+    clone->is_confirmed = true;
+    hashmap_set(copies, early_delivery_key(&clone->identity), clone);
+}
+
+void early_delivery_collect(const struct session *s, uint64_t h, struct hashmap *copies)
+{
+    void *value = NULL;
+    for (size_t position = 0; hashmap_next(&s->early.copies, &position, NULL, &value);) {
+        const struct early_delivery_copy *copy = value;
+        if (copy->is_confirmed || (copy->seq && copy->seq <= h))
+            early_delivery_add_clone(copies, copy);
+    }
+}
+
+bool early_delivery_is_among(const struct hashmap *copies, const struct packet *p)
+{
+    const struct early_delivery_identity identity = early_delivery_identity_of(p);
+    return hashmap_find(copies, early_delivery_key(&identity)) != NULL;
+}
+
+void early_delivery_inherit(struct session *s, const struct hashmap *copies)
+{
+    void *value = NULL;
+    for (size_t position = 0; hashmap_next(copies, &position, NULL, &value);) {
+        const struct early_delivery_copy *copy = value;
+        early_delivery_add_clone(&s->early.copies, copy);
+        if (copy->spool_sequence && copy->spool_node != s->worker->im->config.node_id)
+            (void)early_delivery_source_of(s, copy->spool_node);
+    }
+}
+
+void early_delivery_confirm_all(struct user *u, struct span session_id,
+                                const struct hashmap *copies)
+{
+    void *value = NULL;
+    for (size_t position = 0; hashmap_next(copies, &position, NULL, &value);) {
+        const struct early_delivery_copy *copy = value;
+        if (copy->spool_sequence)
+            spool_backlog_confirm(u->worker, user_name(u), session_id, copy->spool_node,
+                                  copy->spool_sequence);
+    }
+}
+
+void early_delivery_free_all(struct hashmap *copies)
+{
+    void *value = NULL;
+    for (size_t position = 0; hashmap_next(copies, &position, NULL, &value);)
+        free(value);
+    hashmap_done(copies);
+}
+
+/* ---- The end of a session --------------------------------------------------------------- */
 
 bool early_delivery_done(struct session *s)
 {

@@ -4,9 +4,11 @@
  * the copy gets no duplicate.
  *
  * A copy is identified by the sender's session, stanza number n, ID and content. The spool
- * learns which of its messages were confirmed (spool_backlog.h). Without a spool, the sender
- * learns which sessions were sent the copy under which sequence number, and the stored message
- * records that.
+ * learns which sessions have confirmed its messages (spool_backlog.h), and the stored message
+ * records them.
+ *
+ * A node of release 0.1.0 has no spool, and sends copies from its memory. It is told which
+ * sessions were sent the copy under which sequence number.
  *
  * Threads: the given session's worker. */
 #pragma once
@@ -22,6 +24,7 @@ struct early_delivery_source;
 struct im_worker;
 struct outbound_queue_item;
 struct session;
+struct user;
 
 /* The early copies that a session's client was sent. */
 struct early_delivery {
@@ -43,11 +46,11 @@ bool early_delivery_is_stored(const struct im_worker *w, const struct packet *p)
  * that node is asked to resend. previous: its sequence number; 0: there is none. */
 bool early_delivery_follows(struct session *s, const struct packet *p, uint64_t previous);
 
-/* Registers a copy that is about to be sent. Returns false for a duplicate. Without a spool,
- * also if the preceding copy was not sent; the sender then retransmits both. */
+/* Registers a copy that is about to be sent. Returns false for a duplicate. For a copy from
+ * 0.1.0, also if the preceding copy was not sent; the sender then retransmits both. */
 bool early_delivery_begin(struct session *s, const struct packet *p,
                           struct outbound_queue_item *item);
-/* The copy was written with its sequence number. Notifies the sender. */
+/* The copy was written with its sequence number. Notifies a sender of 0.1.0. */
 void early_delivery_written(struct session *s, const struct outbound_queue_item *item);
 /* Requests the send mark of a copy that is written and stored, but not confirmed. */
 void early_delivery_mark(struct session *s, const struct early_delivery_copy *copy);
@@ -57,6 +60,17 @@ void early_delivery_confirmed(struct session *s, const struct outbound_queue_ite
 /* The message is now stored. Returns true if the client was sent the copy and needs no
  * other. */
 bool early_delivery_stored(struct session *s, const struct packet *p);
+
+/* For the copies that the client of an abandoned session has (abandoned_session.h).
+ * early_delivery_collect() adds to a map those that are confirmed or counted by h. */
+void early_delivery_collect(const struct session *s, uint64_t h, struct hashmap *copies);
+bool early_delivery_is_among(const struct hashmap *copies, const struct packet *p);
+/* Lets a new session of that client treat them as its own confirmed copies. */
+void early_delivery_inherit(struct session *s, const struct hashmap *copies);
+/* Reports them to their spools as confirmed by that session. */
+void early_delivery_confirm_all(struct user *u, struct span session_id,
+                                const struct hashmap *copies);
+void early_delivery_free_all(struct hashmap *copies);
 
 /* Call when the session ends. Returns whether an inbox row was released. */
 bool early_delivery_done(struct session *s);

@@ -26,7 +26,7 @@ static bool push_trigger_is_ours(const struct push_trigger *u, const Store__Feed
 
     if (row->kind == STORE__FEED_ROW__KIND__ROOM_MESSAGE)
         return message != NULL;
-    if ((row->kind == STORE__FEED_ROW__KIND__MESSAGE && message) ||
+    if ((row->kind == STORE__FEED_ROW__KIND__MESSAGE && message && !message->is_delivered) ||
         (row->kind == STORE__FEED_ROW__KIND__SUBSCRIPTION &&
          row->subscription == STORE__SUBSCRIBE_KIND__SUBSCRIBE_ASK))
         user = span_text(row->user);

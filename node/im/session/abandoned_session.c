@@ -19,6 +19,7 @@
 #include "node/im/session/session_teardown.h"
 #include "node/im/session/takeover.h"
 #include "node/im/session/takeover_check.h"
+#include "node/im/spool/spool_backlog.h"
 #include "node/im/sync/session_mirror.h"
 #include "replication/raft/command.h"
 #include "replication/read/read.h"
@@ -36,6 +37,8 @@ struct abandoned_session {
     uint32_t client_h;
     uint64_t position;         /* of the change feed at the bind */
     struct takeover_sent sent; /* by the send marks that this node had then */
+    uint64_t epoch;            /* in which this node served it; 0: it did not */
+    struct hashmap copies;     /* the early copies that h counts in that epoch */
     struct wheel_timer retry;
 };
 
@@ -54,22 +57,44 @@ bool abandoned_session_is(const struct user *u, struct span id)
 
 /* ---- Messages that are held back -------------------------------------------------------- */
 
+/* A claim that was in flight can be applied meanwhile. The session then goes on deferring, so
+ * that it gets each message once and in order. */
+static bool abandoned_is_deferring(const struct session *s)
+{
+    return s->live.epoch == 0 || s->deferred_count > 0;
+}
+
 bool abandoned_session_holds(const struct session *s, uint64_t index)
 {
     for (const struct abandoned_session *a = s->user->abandoned; a; a = a->next)
-        if (takeover_has(&a->sent, index) || (s->live.epoch == 0 && index > a->position))
+        if (takeover_has(&a->sent, index) || (abandoned_is_deferring(s) && index > a->position))
+            return true;
+    return false;
+}
+
+bool abandoned_session_holds_copy(const struct user *u, const struct packet *p)
+{
+    for (const struct abandoned_session *a = u->abandoned; a; a = a->next)
+        if (early_delivery_is_among(&a->copies, p))
             return true;
     return false;
 }
 
 bool abandoned_session_defers(struct session *s, uint64_t index)
 {
-    if (s->live.epoch || !abandoned_session_holds(s, index))
+    if (!abandoned_is_deferring(s) || !abandoned_session_holds(s, index))
         return false;
+    /* Both the feed and the inbox can offer a message. The list is in log order. */
+    for (size_t i = s->deferred_count; i > 0 && s->deferred[i - 1] >= index; i--)
+        if (s->deferred[i - 1] == index)
+            return true;
     if (s->deferred_count % ABANDONED_DEFERRED_STEP == 0)
         s->deferred = mem_resized(s->deferred, s->deferred_count + ABANDONED_DEFERRED_STEP,
                                   sizeof(index));
-    s->deferred[s->deferred_count++] = index;
+    size_t at = s->deferred_count++;
+    for (; at > 0 && s->deferred[at - 1] > index; at--)
+        s->deferred[at] = s->deferred[at - 1];
+    s->deferred[at] = index;
     return true;
 }
 
@@ -77,7 +102,9 @@ static bool abandoned_has_received(const struct user *u, const Store__SessionRow
                                    const struct packet *p)
 {
     const struct span id = span_of(ended->session_id.data, ended->session_id.len);
-    return (p->index <= ended->position || packet_was_early(p, id)) &&
+    /* A session gets a message from before its claim only through the inbox. */
+    const bool was_due = !p->is_delivered || p->index > ended->bind_index;
+    return ((was_due && p->index <= ended->position) || packet_was_early(p, id)) &&
            read_inbox_has(im_view(u->worker->im), user_name(u), p->index) == 0;
 }
 
@@ -101,12 +128,30 @@ static void abandoned_deliver(struct session *s, const Store__SessionRow *ended)
 
 /* ---- SessionEnd ------------------------------------------------------------------------- */
 
+/* If another node has served the session since, h counts that node's stanzas instead. */
+static void abandoned_settle_copies(struct abandoned_session *a, const Store__SessionRow *ended)
+{
+    struct user *u = a->user;
+    if (hashmap_count(&a->copies) == 0 || u->worker->is_closing)
+        return;
+    if (!ended || ended->epoch != a->epoch) {
+        spool_backlog_flush(u->worker, user_name(u));
+        return;
+    }
+    early_delivery_confirm_all(u, abandoned_id(a), &a->copies);
+    for (struct session *s = u->sessions; s; s = s->next)
+        if (s->live.epoch == 0)
+            early_delivery_inherit(s, &a->copies);
+}
+
 /* ended: the session's row after the SessionEnd, or NULL. */
 static void abandoned_finish(struct abandoned_session *a, const Store__SessionRow *ended)
 {
     struct user *u = a->user;
     struct im_worker *w = u->worker;
     CHAIN_REMOVE(&u->abandoned, a, next);
+    abandoned_settle_copies(a, ended);
+    early_delivery_free_all(&a->copies);
     takeover_sent_done(&a->sent);
     free(a);
     for (struct session *s = u->sessions; s; s = s->next)
@@ -156,8 +201,10 @@ static void abandoned_propose(struct wheel_timer *t, void *arg)
     im_commit(w, STORE_COMMAND(SESSION_END, session_end, &end), abandoned_answered, a);
 }
 
-/* Starts to end the session in the log, if it may be there. */
-static void abandoned_add(struct user *u, struct span id, uint32_t client_h)
+/* Starts to end the session in the log, if it may be there. local: NULL if this node does not
+ * serve it. */
+static void abandoned_add(struct user *u, struct span id, uint32_t client_h,
+                          const struct session *local)
 {
     struct im_worker *w = u->worker;
     READ_OWNED Store__SessionRow *row = NULL;
@@ -177,6 +224,11 @@ static void abandoned_add(struct user *u, struct span id, uint32_t client_h)
     memcpy(a->id, id.ptr, SESSION_ID_SIZE);
     if (row)
         takeover_read_sent(w, row, takeover_check_full_h(row->client_h, client_h), &a->sent);
+    if (local && !local->awaits_ack) {
+        a->epoch = local->live.epoch;
+        early_delivery_collect(
+            local, takeover_check_full_h(local->outbound.acked_seq, client_h), &a->copies);
+    }
     u->abandoned = a;
     u->pending++;
     w->pending++;
@@ -185,15 +237,16 @@ static void abandoned_add(struct user *u, struct span id, uint32_t client_h)
 
 /* ---- The end on this node --------------------------------------------------------------- */
 
-/* Early copies have no send marks, so only this queue can interpret h for them. That is safe if
- * no other node can have served the session since. The other node of a pair asks before it
- * does. */
-static void abandoned_end_local(struct session *s, uint32_t client_h)
+/* Early copies have no send marks, so only this queue can interpret h for them. They are
+ * confirmed at once if no other node can have served the session since. The other node of a
+ * pair asks before it does. */
+static void abandoned_end_local(struct session *s, uint32_t client_h, struct hashmap *copies)
 {
     const bool is_provisional = s->live.epoch == 0;
     if (!s->awaits_ack &&
         (is_provisional || (takeover_check_is_in_pair(s->worker) && !s->may_have_moved)))
         (void)session_acked(s, client_h);
+    early_delivery_collect(s, 0, copies);
     if (s->worker->degraded.is_on)
         room_status_set_absent(s->user, &s->live, true);
     availability_gone(s->user, &s->live);
@@ -203,16 +256,17 @@ static void abandoned_end_local(struct session *s, uint32_t client_h)
     session_teardown_end(s, is_provisional ? SESSION_END_RESUMED : SESSION_END_REPLACED);
 }
 
-void abandoned_session_end(struct user *u, struct span id, uint32_t client_h)
+void abandoned_session_end(struct user *u, struct span id, uint32_t client_h,
+                           struct hashmap *copies)
 {
     struct im_worker *w = u->worker;
     struct session *s = hashmap_find(&w->sessions, id);
     if ((s && s->user != u) || abandoned_session_is(u, id))
         return;
     if (!s || s->live.epoch)
-        abandoned_add(u, id, client_h);
+        abandoned_add(u, id, client_h, s);
     if (s)
-        abandoned_end_local(s, client_h);
+        abandoned_end_local(s, client_h, copies);
     const struct live_session *mirror = hashmap_find(&w->mirrors, id);
     if (!mirror || !span_equal(mirror->bare, user_name(u)))
         return;

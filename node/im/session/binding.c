@@ -61,6 +61,7 @@ static struct session *binding_session(struct session_request *r, const Store__S
     s->attached_ms = im_worker_now_ms(s->worker);
     s->arg = r->arg;
     s->may_resend = r->may_resend;
+    early_delivery_inherit(s, &r->copies);
     return s;
 }
 
@@ -223,6 +224,24 @@ static void binding_timed_out(struct wheel_timer *t, void *arg)
 
 /* ---- Bind ----------------------------------------------------------------------------- */
 
+/* Ends the session that the client could not resume. Returns false if there is none. */
+static bool binding_abandon(struct session_request *r, const struct session_options *options)
+{
+    char id[SESSION_ID_SIZE];
+    if (options->abandoned_id.size == SESSION_ID_SIZE) {
+        abandoned_session_end(r->user, options->abandoned_id, options->abandoned_h, &r->copies);
+        return true;
+    }
+    const struct session *s = r->user->sessions;
+    while (s && !(s->is_resume_refused && span_is(s->live.resource, r->resource)))
+        s = s->next;
+    if (!s)
+        return false;
+    memcpy(id, s->live.id, sizeof(id));
+    abandoned_session_end(r->user, span_of(id, sizeof(id)), s->refused_h, &r->copies);
+    return true;
+}
+
 void binding_bind(struct im_worker *w, const struct session_options *options,
                   const struct frontend *frontend, void *arg, session_bound_fn bound,
                   struct session_request **ret_request)
@@ -253,9 +272,7 @@ void binding_bind(struct im_worker *w, const struct session_options *options,
         claim_answer_later(r);
         return;
     }
-    r->may_resend = options->abandoned_id.size == SESSION_ID_SIZE;
-    if (r->may_resend)
-        abandoned_session_end(u, options->abandoned_id, options->abandoned_h);
+    r->may_resend = binding_abandon(r, options);
     /* Flush the sessions' progress before the claim, because the store rejects the commands of
      * a replaced session. */
     for (struct session *s = u->sessions; s; s = s->next)

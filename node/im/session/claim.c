@@ -54,6 +54,7 @@ void claim_free(struct session_request *r)
     live_receive_forget(&w->live_receive, &r->live_barrier);
     proposal_release(&r->proposal);
     takeover_sent_done(&r->sent);
+    early_delivery_free_all(&r->copies);
     free(r->user_name);
     free(r->resource);
     free(r);
@@ -74,10 +75,22 @@ void claim_answer_bind(struct session_request *r, int rc, struct session *s)
         session_teardown_close(s);
 }
 
+/* The client may now log in on a new stream, which does not repeat its h. */
+static void claim_remember_refusal(const struct session_request *r)
+{
+    struct session *s = hashmap_find(&r->worker->sessions, span_of(r->id, SESSION_ID_SIZE));
+    if (!s || !span_is(s->live.bare, r->user_name) || !r->worker->degraded.is_on)
+        return;
+    s->is_resume_refused = true;
+    s->refused_h = r->client_h;
+}
+
 void claim_answer_resume(struct session_request *r, enum session_resumed outcome,
                          struct session *s, uint64_t h)
 {
     const session_resumed_fn resumed = r->resumed;
+    if (outcome == SESSION_RESUME_BUSY)
+        claim_remember_refusal(r);
     if (outcome == SESSION_RESUME_BUSY || outcome == SESSION_RESUME_OVERTAKEN)
         log_info("im: resumption refused, its claim was not committed",
                  LOG_STR("user", r->user_name), LOG_U64("degraded", r->worker->degraded.is_on));
@@ -149,7 +162,7 @@ static void claim_answered(struct proposal *p, void *owner)
     const bool is_urgent = r->resumed && w->degraded.is_on;
     /* The inbox rows that a client has confirmed can be deleted only under a claim. */
     const bool is_provisional =
-        r->bound && r->session && (claim_is_wanted(r) || r->session->confirmed_count > 0);
+        r->bound && r->session && (!r->session->is_ending || r->session->confirmed_count > 0);
     const bool may_wait = is_provisional || (!r->is_cancelled && r->tries < CLAIM_TRIES_MAX);
     if (claim_may_go_again(p) && r->is_claim && may_wait && !is_urgent && !w->is_closing) {
         const bool is_slow = is_provisional && w->degraded.is_on;

@@ -12,6 +12,7 @@
 
 #include "base/event/mailbox.h"
 #include "base/event/wheel.h"
+#include "base/util/hashmap.h"
 #include "base/util/list.h"
 #include "node/im/session/session.h"
 #include "node/im/session/takeover.h"
@@ -49,6 +50,7 @@ struct session_request {
     struct live_receive_barrier
         live_barrier;          /* ensures local state is no older than the request */
     struct takeover_sent sent; /* for a session that another node served */
+    struct hashmap copies;     /* of a bind: see abandoned_session_end() */
     int rc;
     enum session_resumed outcome;
     struct wheel_timer retry;

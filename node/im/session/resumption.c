@@ -143,6 +143,7 @@ static void resumption_renumber(struct session *s, uint64_t h)
                 progress_confirm(s, item->message, false);
         }
         early_delivery_confirmed(s, item);
+        receipt_filter_confirmed(s, item);
         outbound_queue_item_free(item);
     }
     s->acked_stored = h;
@@ -159,7 +160,7 @@ static void resumption_claimed(struct session_request *r)
         s->live.epoch = row->epoch;
         live_session_confirm_marks(&s->live, r->h);
         live_session_drop_marks(&s->live);
-        s->may_have_moved = false;
+        s->may_have_moved = s->is_resume_refused = false;
     }
     if (s->is_ending) {
         claim_answer_resume(r, SESSION_RESUME_UNKNOWN, NULL, 0);
@@ -176,8 +177,8 @@ static void resumption_claimed(struct session_request *r)
         claim_answer_resume(r, SESSION_RESUME_BUSY, NULL, 0);
         return;
     }
-    if (row->safe > s->safe_applied)
-        s->safe_applied = row->safe;
+    s->safe_applied = MAX(s->safe_applied, row->safe);
+    s->safe_stored = MAX(s->safe_stored, row->safe);
     s->awaits_ack = resumption_may_be_abandoned(row);
     resumption_renumber(s, r->h);
     s->resume = r;
@@ -278,7 +279,9 @@ static void resumption_take_over(struct session_request *r, const Store__Session
     r->claimed = resumption_taken_over;
     const struct live_session *copy =
         hashmap_find(&r->worker->mirrors, span_of(r->id, SESSION_ID_SIZE));
-    r->safe = copy->epoch >= row->epoch && copy->safe > row->safe ? copy->safe : 0;
+    /* A count below durable_n stays, for takeover_check_lacks_presence(). */
+    const bool is_ahead = copy->safe > row->safe && copy->safe >= row->durable_n;
+    r->safe = copy->epoch >= row->epoch && is_ahead ? copy->safe : 0;
     resumption_ask_peers(r);
     claim_send(r);
 }

@@ -115,6 +115,8 @@ void session_presence(struct session *s, uint64_t n, struct presence *p)
         session_input_pump(s);
     if (span_is_none(p->to) && s->live.presence_n == 0)
         s->inbound.initial_n = n;
+    if (span_is_none(p->to) && s->is_resumable && !s->worker->is_alone)
+        inbound_seq_note_presence(&s->inbound, n);
     if (span_is_none(p->to))
         availability_set(s, n, p);
     else

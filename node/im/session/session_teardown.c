@@ -248,10 +248,10 @@ void session_teardown_end(struct session *s, enum session_end why)
 
 void session_teardown_give_up(struct im_worker *w)
 {
-    for (struct session *s = LIST_FIRST(&w->leaving); s && w->degraded.is_on;
-         s = LIST_NEXT(s, leaving)) {
-        degraded_send_divert(s);
-        session_input_drop(s); /* unacknowledged, so the client resends it */
+    for (struct session *s = LIST_FIRST(&w->leaving); s; s = LIST_NEXT(s, leaving)) {
+        session_input_pump(s);
+        if (w->degraded.is_on)
+            session_input_drop(s); /* unacknowledged, so the client resends it */
         session_teardown_settle(s);
     }
 }
@@ -317,6 +317,15 @@ void session_teardown_wait(struct session *s)
     loop_timer_after(s->worker->loop, &s->timer, session_info_resume_window_ms(s));
 }
 
+static bool session_teardown_has_unconfirmed(const struct session *s)
+{
+    for (const struct outbound_queue_item *item = s->outbound.sent.head;
+         item != s->outbound.unwritten; item = item->next)
+        if (item->message || item->early)
+            return true;
+    return false;
+}
+
 void session_teardown_detach(struct session *s)
 {
     if (s->is_ending || !s->frontend)
@@ -326,8 +335,10 @@ void session_teardown_detach(struct session *s)
     s->live.has_client = false;
     im_worker_count(s->worker, IM_GAUGE_DETACHED, 1);
     outbound_queue_freeze(&s->outbound);
-    const bool is_provisional = s->live.epoch == 0; /* no node could resume it */
-    if (!s->is_resumable || !s->outbound.has_acks || is_provisional || s->will_end) {
+    /* No node can resume a provisional session. It stays only while its client's h could still
+     * confirm a message. */
+    const bool is_useless = s->live.epoch == 0 && !session_teardown_has_unconfirmed(s);
+    if (!s->is_resumable || !s->outbound.has_acks || is_useless || s->will_end) {
         session_teardown_end(s, SESSION_END_EXPIRED);
         return;
     }

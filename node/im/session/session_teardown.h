@@ -46,7 +46,7 @@ void session_teardown_settle(struct session *s);
 /* Starts waiting for a resume. */
 void session_teardown_wait(struct session *s);
 
-/* At worker shutdown: without a leader, ended sessions stop waiting for the log. */
+/* At worker shutdown: ended sessions stop waiting for the spool to empty, and for a leader. */
 void session_teardown_give_up(struct im_worker *w);
 
 /* The last step. Also for a session that never became visible. */

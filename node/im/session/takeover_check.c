@@ -40,5 +40,5 @@ bool takeover_check_is_count_lost(const struct im_worker *w, const Store__Sessio
 bool takeover_check_lacks_presence(const Store__SessionRow *row,
                                    const struct live_session *copy)
 {
-    return copy->presence_n == 0 && row->durable_n > MAX(row->safe, copy->safe);
+    return copy->presence_n <= row->safe && row->durable_n > MAX(row->safe, copy->safe);
 }

@@ -26,8 +26,8 @@ bool takeover_check_has_pending(const Store__SessionRow *row, const struct live_
 bool takeover_check_is_count_lost(const struct im_worker *w, const Store__SessionRow *row,
                                   const struct live_session *copy);
 
-/* Durable stanzas do not wait for the initial presence (inbound_seq.h), so the row's safe count
- * can be below a stored stanza. If the mirror has that presence, all stored stanzas are safe.
- * If it lacks the presence, no count is right. */
+/* A durable stanza does not always wait for an earlier presence (inbound_seq.h). The row's safe
+ * count then ends just before that presence. If the mirror has the presence, all stored stanzas
+ * are safe. If it lacks the presence, no count is right. */
 bool takeover_check_lacks_presence(const Store__SessionRow *row,
                                    const struct live_session *copy);

@@ -21,7 +21,8 @@
 #include "replication/replica.h"
 #include "replication/state/keyspace.h"
 
-enum { SPOOL_COMMAND_MARGIN = 64 }; /* bytes that a message gains when it is proposed */
+/* Bytes that a message gains when it is proposed. */
+enum { SPOOL_COMMAND_MARGIN = 64 + SPOOL_RECIPIENTS_MAX * 2 * PACKET_SENDER_SIZE };
 
 /* ---- Entries ---------------------------------------------------------------------------- */
 
@@ -43,6 +44,8 @@ static uint64_t spool_content_hash(const Store__MessagePut *put)
 static void spool_add_entry(struct spool *spool, const Store__MessagePut *put, uint64_t offset,
                             size_t size)
 {
+    const uint64_t hash = spool_content_hash(put);
+
     if (spool->count == spool->capacity) {
         spool->capacity = spool->capacity ? spool->capacity * 2 : 256;
         spool->entries = mem_resized(spool->entries, spool->capacity, sizeof(*spool->entries));
@@ -54,18 +57,17 @@ static void spool_add_entry(struct spool *spool, const Store__MessagePut *put, u
                              .session_hash = spool_session_hash(put),
                              .size = (uint32_t)size};
     spool->last_sequence = put->spooled->sequence;
+    if (put->origin_id[0] != '\0') /* the map's value is a number, not an address */
+        hashmap_set(&spool->contents, span_of(&hash, sizeof(hash)),
+                    /* NOLINTNEXTLINE(performance-no-int-to-ptr): never dereferenced */
+                    (void *)spool->count);
 }
 
-/* Indexes a synced entry by its content. The map's value is a number, not an address. */
-static void spool_index_entry(struct spool *spool, const Store__MessagePut *put)
+static void spool_forget_content(struct spool *spool, const Store__MessagePut *put)
 {
     const uint64_t hash = spool_content_hash(put);
 
-    spool->synced_count++;
-    if (put->origin_id[0] != '\0')
-        hashmap_set(&spool->contents, span_of(&hash, sizeof(hash)),
-                    /* NOLINTNEXTLINE(performance-no-int-to-ptr): never dereferenced */
-                    (void *)spool->synced_count);
+    hashmap_remove(&spool->contents, span_of(&hash, sizeof(hash)));
 }
 
 static int spool_compare_entry(const void *sequence, const void *entry)
@@ -75,15 +77,26 @@ static int spool_compare_entry(const void *sequence, const void *entry)
     return (a > b) - (a < b);
 }
 
-/* Returns false if there is no such entry, or it was marked before. */
-static bool spool_mark_delivered(struct spool *spool, uint64_t sequence)
+static struct spool_entry *spool_find_entry(const struct spool *spool, uint64_t sequence)
 {
-    struct spool_entry *entry = spool->count ? bsearch(&sequence, spool->entries, spool->count,
-                                                       sizeof(*entry), spool_compare_entry)
-                                             : NULL;
-    if (!entry || entry->is_delivered)
+    return spool->count ? bsearch(&sequence, spool->entries, spool->count,
+                                  sizeof(*spool->entries), spool_compare_entry)
+                        : NULL;
+}
+
+/* Returns false if the session is not added, for example because the entry has it already. */
+static bool spool_add_recipient(struct spool_entry *entry, struct span session_id)
+{
+    const size_t size = entry->recipient_count * session_id.size;
+
+    if (session_id.size != PACKET_SENDER_SIZE || entry->recipient_count == SPOOL_RECIPIENTS_MAX)
         return false;
-    entry->is_delivered = true;
+    for (size_t at = 0; at < size; at += session_id.size)
+        if (span_equal(session_id, span_of(entry->recipients + at, session_id.size)))
+            return false;
+    entry->recipients =
+        mem_resized(entry->recipients, ++entry->recipient_count, session_id.size);
+    memcpy(entry->recipients + size, session_id.ptr, session_id.size);
     return true;
 }
 
@@ -150,16 +163,17 @@ static void spool_sync_due(struct message *message, void *owner)
         atomic_cell_set(&spool->outage_sequence, spool->entries[spool->count - 1].sequence);
     for (size_t i = spool->synced_count; i < spool->count; i++)
         spool->entries[i].is_late = status.health.is_releasing;
+    spool->synced_count = spool->count;
     while (spool->unsynced) {
         struct spool_request *request = spool->unsynced;
         spool->unsynced = request->next;
         request->is_late = status.health.is_releasing;
-        if (request->rc == 0 && !request->is_duplicate)
+        if (rc < 0 && request->rc == 0 && request->spooled.sequence) {
             request->rc = rc;
+            spool_forget_content(spool, &request->put);
+        }
         if (request->rc < 0)
             spool_note_refusal(spool, request->rc);
-        else if (!request->is_duplicate)
-            spool_index_entry(spool, &request->put);
         spool->is_refusing = spool->is_refusing && (request->rc < 0 || spool->count > 1);
         request->message.deliver = spool_answer_arrived;
         loop_reply(request->home, &request->message);
@@ -174,14 +188,19 @@ static void spool_ask_sync(struct spool *spool)
     spool->is_sync_asked = true;
 }
 
+/* If the original is not synced yet, the message gets its sequence number, and so shares the
+ * outcome of that sync. */
 static bool spool_has_original(const struct spool *spool, const Store__MessagePut *put)
 {
     const uint64_t hash = spool_content_hash(put);
     const size_t number = (size_t)hashmap_find(&spool->contents, span_of(&hash, sizeof(hash)));
     uint64_t index = 0;
 
-    if (number && spool->entries[number - 1].session_hash != spool_session_hash(put))
+    if (number && spool->entries[number - 1].session_hash != spool_session_hash(put)) {
+        if (number > spool->synced_count)
+            put->spooled->sequence = spool->entries[number - 1].sequence;
         return true;
+    }
     return read_spool_original(replica_view(spool->replica), put, READ_SPOOL_NEAR,
                                READ_SPOOL_NEAR, &index) == 1;
 }
@@ -245,6 +264,8 @@ void spool_append(struct spool *spool, struct spool_request *request)
 struct spool_call {
     struct message message;
     uint64_t sequence;
+    char session_id[PACKET_SENDER_SIZE];
+    size_t session_id_size; /* 0: unknown */
     void (*each)(struct packet *p, void *arg);
     void *arg;
 };
@@ -265,21 +286,37 @@ static void spool_call_post(struct spool *spool, struct spool_call fields)
 
 static void spool_confirm_arrived(struct message *message, void *owner)
 {
+    CLEANUP(mem_release)
     struct spool_call *call = CONTAINER_OF(message, struct spool_call, message);
+    CLEANUP(strbuf_done) struct strbuf payload = {0};
     struct spool *spool = owner;
-    const uint64_t sequence = call->sequence;
+    struct spool_entry *entry = spool_find_entry(spool, call->sequence);
+    const struct span session_id = span_of(call->session_id, call->session_id_size);
 
-    free(call);
-    if (!spool_mark_delivered(spool, sequence))
+    if (!entry)
         return;
-    spool_file_add_number(&spool->file, SPOOL_FILE_DELIVERED, sequence);
+    /* This record comes first, so that an interrupted write does not hide the message from the
+     * user's other sessions. */
+    if (spool_add_recipient(entry, session_id)) {
+        strbuf_add_u64be(&payload, call->sequence);
+        strbuf_add(&payload, session_id);
+        (void)spool_file_add(&spool->file, SPOOL_FILE_RECIPIENT, strbuf_span(&payload));
+    }
+    if (!entry->is_delivered)
+        spool_file_add_number(&spool->file, SPOOL_FILE_DELIVERED, call->sequence);
+    entry->is_delivered = true;
     spool_ask_sync(spool);
 }
 
-void spool_confirm(struct spool *spool, uint64_t sequence)
+void spool_confirm(struct spool *spool, uint64_t sequence, struct span session_id)
 {
-    spool_call_post(spool, (struct spool_call){.message.deliver = spool_confirm_arrived,
-                                               .sequence = sequence});
+    struct spool_call call = {.message.deliver = spool_confirm_arrived, .sequence = sequence};
+
+    if (session_id.size == sizeof(call.session_id)) {
+        memcpy(call.session_id, session_id.ptr, session_id.size);
+        call.session_id_size = session_id.size;
+    }
+    spool_call_post(spool, call);
 }
 
 static struct packet *spool_packet_of(const Store__MessagePut *put)
@@ -365,12 +402,15 @@ static void spool_load_record(const struct spool_file_record *record, void *arg)
         if (put && spool_may_commit_for(spool, put->spooled->node_id) &&
             put->spooled->sequence > spool->last_sequence) {
             spool_add_entry(spool, put, record->offset, record->payload.size);
-            spool_index_entry(spool, put);
+            spool->synced_count++;
         }
-    } else if (record->payload.size == sizeof(uint64_t)) {
-        const uint64_t sequence = keyspace_tail_u64(record->payload, sizeof(sequence));
-        if (record->type == SPOOL_FILE_DELIVERED)
-            (void)spool_mark_delivered(spool, sequence);
+    } else if (record->payload.size >= sizeof(uint64_t)) {
+        const uint64_t sequence = keyspace_head_u64(record->payload);
+        struct spool_entry *entry = spool_find_entry(spool, sequence);
+        if (record->type == SPOOL_FILE_DELIVERED && entry)
+            entry->is_delivered = true;
+        else if (record->type == SPOOL_FILE_RECIPIENT && entry)
+            (void)spool_add_recipient(entry, span_from(record->payload, sizeof(sequence)));
         else if (record->type == SPOOL_FILE_BASE && spool->count == 0)
             spool->last_sequence = sequence;
     }

@@ -52,8 +52,9 @@ struct spool_request {
 /* Stores a message. The spool owns the request until it is answered. */
 void spool_append(struct spool *spool, struct spool_request *request);
 
-/* Records that the recipient has confirmed a message, so that it is not delivered again. */
-void spool_confirm(struct spool *spool, uint64_t sequence);
+/* Records that the recipient has confirmed a message, so that it needs no inbox row.
+ * session_id: of the session that confirmed it; empty if that is unknown. */
+void spool_confirm(struct spool *spool, uint64_t sequence, struct span session_id);
 
 /* Calls each(), on the spool's thread, for every message that was in the file at the start and
  * is neither confirmed nor committed. each() takes the packet. */

@@ -185,12 +185,15 @@ void spool_backlog_flush(struct im_worker *w, struct span user)
 }
 
 /* Reports to another node's spool a confirmed message or, with sequence 0, a missing one. */
-static void spool_backlog_report(struct im_worker *w, struct span user, uint64_t node,
-                                 uint64_t sequence)
+static void spool_backlog_report(struct im_worker *w, struct span user, struct span session_id,
+                                 uint64_t node, uint64_t sequence)
 {
+    Store__SendMark by = STORE__SEND_MARK__INIT;
     Live__Taken taken = LIVE__TAKEN__INIT;
     Live__Note note = LIVE__NOTE__INIT;
 
+    by.session_id = (ProtobufCBinaryData){session_id.size, UNCONST(session_id.ptr)};
+    taken.by = &by;
     taken.spool_sequence = sequence;
     taken.has_gap = sequence == 0;
     note.body_case = LIVE__NOTE__BODY_TAKEN;
@@ -200,7 +203,7 @@ static void spool_backlog_report(struct im_worker *w, struct span user, uint64_t
 
 void spool_backlog_request(struct im_worker *w, struct span user, uint64_t node)
 {
-    spool_backlog_report(w, user, node, 0);
+    spool_backlog_report(w, user, SPAN(""), node, 0);
 }
 
 void spool_backlog_resend(struct im_worker *w, uint64_t node, uint64_t epoch)
@@ -243,18 +246,18 @@ static void spool_backlog_remove(struct spool_backlog_user *user, uint64_t first
     user->tail = link;
 }
 
-void spool_backlog_confirm(struct im_worker *w, struct span user, uint64_t node,
-                           uint64_t sequence)
+void spool_backlog_confirm(struct im_worker *w, struct span user, struct span session_id,
+                           uint64_t node, uint64_t sequence)
 {
     if (node != w->im->config.node_id) {
-        spool_backlog_report(w, user, node, sequence);
+        spool_backlog_report(w, user, session_id, node, sequence);
         return;
     }
     struct spool_backlog_user *waiting = hashmap_find(&w->backlog.users, user);
     if (!waiting)
         return;
     spool_backlog_remove(waiting, sequence, sequence);
-    spool_confirm(w->im->config.spool, sequence);
+    spool_confirm(w->im->config.spool, sequence, session_id);
 }
 
 void spool_backlog_trim(struct spool_backlog *backlog, uint64_t committed)

@@ -44,9 +44,9 @@ void spool_backlog_request(struct im_worker *w, struct span user, uint64_t node)
  * copies may have been dropped and later messages must not overtake them. */
 void spool_backlog_resend(struct im_worker *w, uint64_t node, uint64_t epoch);
 
-/* The user has confirmed a message of that node's spool. */
-void spool_backlog_confirm(struct im_worker *w, struct span user, uint64_t node,
-                           uint64_t sequence);
+/* A session of the user has confirmed a message of that node's spool. See spool_confirm(). */
+void spool_backlog_confirm(struct im_worker *w, struct span user, struct span session_id,
+                           uint64_t node, uint64_t sequence);
 
 /* Forgets the messages up to this sequence number, because they are committed. */
 void spool_backlog_trim(struct spool_backlog *backlog, uint64_t committed);

@@ -16,7 +16,9 @@ struct spool_entry {
     uint64_t sequence;
     uint64_t offset;
     uint64_t session_hash;
+    char *recipients; /* concatenated IDs of the sessions that have confirmed it; allocated */
     uint32_t size;
+    uint8_t recipient_count;
     bool is_delivered;
     bool is_late; /* see spool_request.is_late */
 };
@@ -46,7 +48,10 @@ struct spool {
     struct metric *messages, *bytes, *refused;
 };
 
-enum { SPOOL_DRAIN_BATCH = 512 };
+enum {
+    SPOOL_DRAIN_BATCH = 512,
+    SPOOL_RECIPIENTS_MAX = 16, /* further sessions can get it again if they change nodes */
+};
 
 /* Reads an entry's message; NULL, with a log line, if it cannot be read. The caller frees it.
  */

@@ -8,8 +8,10 @@
 #include "base/sys/metric.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
+#include "node/im/core/packet.h"
 #include "node/im/spool/spool_core.h"
 #include "replication/raft/command.h"
+#include "replication/read/read.h"
 #include "replication/read/read_spool.h"
 #include "replication/replica.h"
 
@@ -19,6 +21,8 @@ void spool_drain_done(struct spool *spool)
 {
     for (size_t i = 0; spool->batch && i < SPOOL_DRAIN_BATCH; i++)
         proposal_release(&spool->batch[i]);
+    for (size_t i = 0; i < spool->count; i++)
+        free(spool->entries[i].recipients);
     free(spool->batch);
     free(spool->entries);
     hashmap_done(&spool->contents);
@@ -94,20 +98,34 @@ static void spool_drain_answered(struct proposal *p, void *owner)
         spool_drain_later(spool);
 }
 
+static void spool_drain_fill(struct proposal *p, Store__MessagePut put,
+                             const struct spool_entry *entry)
+{
+    Store__SendMark marks[SPOOL_RECIPIENTS_MAX], *list[SPOOL_RECIPIENTS_MAX];
+
+    put.early = list;
+    put.n_early = entry->recipient_count;
+    for (size_t i = 0; i < put.n_early; i++) {
+        list[i] = &marks[i];
+        store__send_mark__init(&marks[i]);
+        marks[i].session_id = (ProtobufCBinaryData){
+            PACKET_SENDER_SIZE, (uint8_t *)entry->recipients + i * PACKET_SENDER_SIZE};
+    }
+    proposal_fill(p, STORE_COMMAND(MESSAGE_PUT, message_put, &put));
+}
+
 static bool spool_drain_propose(struct spool *spool, size_t number, struct proposal *p)
 {
     const struct spool_entry *entry = &spool->entries[number];
-    Store__Command command = STORE__COMMAND__INIT;
+    READ_OWNED Store__MessagePut *put = spool_read(spool, entry);
 
-    command = *STORE_COMMAND(MESSAGE_PUT, message_put, spool_read(spool, entry));
-    if (!command.message_put)
+    if (!put)
         return false;
-    command.message_put->spooled->previous =
+    put->spooled->previous =
         number && entry[-1].node_id == entry->node_id ? entry[-1].sequence : 0;
-    command.message_put->spooled->is_delivered = entry->is_delivered;
-    command.message_put->spooled->may_be_resent |= entry->is_late;
-    proposal_fill(p, &command);
-    store__message_put__free_unpacked(command.message_put, NULL);
+    put->spooled->is_delivered = entry->is_delivered;
+    put->spooled->may_be_resent |= entry->is_late;
+    spool_drain_fill(p, *put, entry);
     p->home = spool->loop;
     p->answered = spool_drain_answered;
     return replica_propose(spool->replica, p) == 0;

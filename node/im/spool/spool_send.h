@@ -15,6 +15,7 @@ struct packet;
 struct spool_send_options {
     uint64_t session_epoch;
     bool was_proposed, may_be_resent;
+    bool has_no_copy; /* the recipient gets no early copy */
 };
 
 /* refusal: NULL, or a reason of frontend.h. sequence: 0 for a refusal or a duplicate. */

@@ -28,7 +28,8 @@ void hold_queue_put(struct session *s, uint64_t n, struct actor_msg *msg);
  * session's messages are proposed when the wait ends. */
 bool hold_queue_holds(struct pending_op *op);
 /* A durable stanza waits for earlier stanzas (inbound_seq.h). After this time beyond the round
- * trip, the transient ones count as handled, and can then be lost with this node. */
+ * trip, the transient ones count as handled, and can then be lost with this node. If a
+ * broadcast presence is lost so, the session cannot resume. */
 enum { HOLD_QUEUE_EARLIER_MS = 250 };
 void hold_queue_await_earlier(struct pending_op *op);
 /* They count as handled at once if no other node can resume the session. */

@@ -153,6 +153,13 @@ void inbound_seq_finish(struct inbound_seq *in, uint64_t n)
         inbound_seq_effective(in, e);
 }
 
+void inbound_seq_note_presence(struct inbound_seq *in, uint64_t n)
+{
+    struct inbound_seq_entry *e = inbound_seq_find(in, n);
+    if (e)
+        e->is_presence = true;
+}
+
 void inbound_seq_defer(struct inbound_seq *in, uint64_t n)
 {
     struct inbound_seq_entry *e = inbound_seq_find(in, n);
@@ -195,7 +202,8 @@ static struct inbound_seq_entry *inbound_seq_waiting(struct inbound_seq *in)
     return NULL;
 }
 
-/* Finds the count up to which every stanza is effective, overdue or earlier in the log. */
+/* Finds the count up to which every stanza is effective, overdue or earlier in the log. It does
+ * not cover the last presence that is not effective. */
 static void inbound_seq_find_safe(struct inbound_seq *in, struct inbound_seq_origin *origin)
 {
     origin->safe = origin->n;
@@ -203,11 +211,13 @@ static void inbound_seq_find_safe(struct inbound_seq *in, struct inbound_seq_ori
         const struct inbound_seq_entry *e = inbound_seq_at(in, i);
         const bool is_transient = e->state == INBOUND_SEQ_OPEN && !e->is_withdrawn;
         const bool is_initial = is_transient && e->n == in->initial_n;
+        const bool is_overdue = is_transient && e->n < in->overdue_n;
         if (e->state == INBOUND_SEQ_EFFECTIVE || e->state == INBOUND_SEQ_FLIGHT ||
-            (is_transient && !is_initial && e->n < in->overdue_n))
+            (is_overdue && !is_initial && !e->is_presence))
             continue;
-        origin->safe = MIN(origin->safe, e->n - 1);
-        origin->must_wait = !is_initial;
+        origin->must_wait = !is_initial && !is_overdue;
+        /* A presence replaces the earlier ones. */
+        origin->safe = origin->must_wait ? MIN(origin->safe, e->n - 1) : e->n - 1;
     }
 }
 

@@ -12,8 +12,9 @@
  * once it is applied: everything up to that count is finished or precedes it in the log.
  *
  * A durable stanza waits until that count is its own n. A client that resumes then never reuses
- * a number that the log has, whether it resends or not. Only the initial presence is not
- * awaited, because every login would wait; takeover_check.h makes up for that.
+ * a number that the log has, whether it resends or not. Only presence is an exception: the
+ * initial one is not awaited, and a later one only until it is overdue. The count then ends
+ * just before that presence, and takeover_check.h makes up for it.
  *
  * n = generation << 32 | count. Enabling acknowledgements starts a new generation at count 0,
  * as XEP-0198 requires, while n keeps increasing. h is the low half. */
@@ -52,7 +53,8 @@ struct inbound_seq_entry {
     bool needs_confirmation; /* a refusal leads to REFUSED, not to EFFECTIVE */
     bool is_withdrawn;       /* OPEN, but durable */
     bool is_set_aside;
-    void *op; /* durable stanzas only; owned by the caller */
+    bool is_presence; /* a node that resumes the session needs it */
+    void *op;         /* durable stanzas only; owned by the caller */
 };
 
 struct inbound_seq {
@@ -63,6 +65,7 @@ struct inbound_seq {
     uint64_t proposed_n;  /* n of the last proposal: the next prev */
     uint64_t initial_n;   /* of the initial presence, or 0 */
     uint64_t overdue_n;   /* transient stanzas before this one are no longer awaited */
+    uint64_t trailing_n;  /* of the last proposal whose safe count was below its n */
     size_t open_count;    /* entries that are not effective */
     size_t refused_count; /* the REFUSED ones among them */
     size_t aside_count;   /* those that are set aside */
@@ -91,6 +94,8 @@ void inbound_seq_enable(struct inbound_seq *in);
 
 /* OPEN to EFFECTIVE. No effect if n is already effective. */
 void inbound_seq_finish(struct inbound_seq *in, uint64_t n);
+/* Stanza n is a broadcast presence. */
+void inbound_seq_note_presence(struct inbound_seq *in, uint64_t n);
 /* OPEN to DEFERRED. */
 void inbound_seq_defer(struct inbound_seq *in, uint64_t n);
 /* OPEN or DEFERRED to WAITING. */

@@ -60,10 +60,8 @@ struct pending_op {
     bool is_withdrawn; /* from the log's path (degraded_send.h); its answer is ignored */
     bool is_set_aside; /* set_aside.h */
     bool is_spooling;  /* the spool is writing it */
-    bool is_early_taken;
     bool is_recorded;  /* a transient message that may be delivered now */
-    uint64_t early_ms; /* when the next early copy is due */
-    /* Sessions that were sent the early copy, or have reserved a number. */
+    /* Sessions that have reserved a number. */
     struct send_marks_mark marks[PENDING_OP_MARKS_MAX];
     size_t mark_count;
     struct wheel_timer reserving; /* set while it waits for reservations */

@@ -195,7 +195,9 @@ static bool progress_take(struct session *s, struct progress_part *part)
         has_client_h && (s->acked_marked > s->acked_stored ||
                          s->outbound.acked_seq - s->acked_stored >= PROGRESS_UNMARKED_MAX);
     const bool is_safe_held = degraded_send_awaits_commit(s);
-    const bool has_safe = !is_safe_held && s->inbound.safe > s->safe_stored;
+    /* Below trailing_n, the count in the log says which presence a mirror needs. */
+    const bool has_safe = !is_safe_held && s->inbound.safe > s->safe_stored &&
+                          s->inbound.safe >= s->inbound.trailing_n;
     const bool needs_safe =
         has_safe && (progress_needs_safe(s) || (s->is_safe_due && s->outbound.has_acks));
     if (is_safe_held)

@@ -262,17 +262,6 @@ static bool session_input_is_shut_out(const struct pending_op *op)
             op->epoch == op->session->live.epoch);
 }
 
-/* The log may have the message with its reserved marks, so a refused retry must not release
- * them. */
-static void session_input_forget_reserved(struct pending_op *op)
-{
-    size_t kept = 0;
-    for (size_t i = 0; i < op->mark_count; i++)
-        if (!op->marks[i].is_reserved)
-            op->marks[kept++] = op->marks[i];
-    op->mark_count = kept;
-}
-
 static void session_input_answered(struct proposal *p, void *owner)
 {
     (void)owner;
@@ -288,8 +277,9 @@ static void session_input_answered(struct proposal *p, void *owner)
         im_worker_settled(w);
         return;
     }
+    /* The log may have the reserved marks, so a refused retry must not release them. */
     if (p->rc == ERR_UNKNOWN)
-        session_input_forget_reserved(op);
+        op->mark_count = 0;
     const enum inbound_seq_verdict verdict = session_input_judge(op);
     if (verdict == INBOUND_SEQ_NEVER)
         pending_op_will_refuse(op);
@@ -385,7 +375,7 @@ static bool session_input_may_be_queued(const struct pending_op *op)
 static int session_input_propose(struct pending_op *op,
                                  const struct inbound_seq_origin *numbers)
 {
-    const struct session *s = op->session;
+    struct session *s = op->session;
     const struct im_worker *w = s->worker;
     Store__Origin origin = STORE__ORIGIN__INIT;
     origin.session_id = (ProtobufCBinaryData){SESSION_ID_SIZE, UNCONST(s->live.id)};
@@ -405,6 +395,8 @@ static int session_input_propose(struct pending_op *op,
         return op->proposal.rc;
     if (op->proposal.command.size > APPLY_OUTBOX_ITEM_MAX && session_input_may_be_queued(op))
         return ERR_TOO_BIG;
+    if (numbers->safe < numbers->n)
+        s->inbound.trailing_n = numbers->n;
     op->proposal.home = w->loop;
     op->proposal.answered = session_input_answered;
     return replica_propose(im_replica(w->im), &op->proposal);
@@ -413,7 +405,7 @@ static int session_input_propose(struct pending_op *op,
 static bool session_input_waits(struct pending_op *op, const struct inbound_seq_origin *origin,
                                 bool is_excess)
 {
-    const struct session *s = op->session;
+    struct session *s = op->session;
     if ((!is_excess && hold_queue_holds(op)) || s->worker->degraded.is_on)
         return true;
     if (origin->must_wait && !is_excess) {
@@ -422,7 +414,10 @@ static bool session_input_waits(struct pending_op *op, const struct inbound_seq_
     }
     if (!degraded_send_holds(op))
         return false;
-    degraded_mode_stalled(&s->worker->degraded);
+    if (s->worker->is_closing)
+        session_input_drop(s); /* unacknowledged, so the client resends it */
+    else
+        degraded_mode_stalled(&s->worker->degraded);
     return true;
 }
 

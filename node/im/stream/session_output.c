@@ -12,6 +12,7 @@
 #include "node/im/presence/occupation.h"
 #include "node/im/presence/pep_notify.h"
 #include "node/im/remote/remote_presence.h"
+#include "node/im/session/abandoned_session.h"
 #include "node/im/session/session_teardown.h"
 #include "replication/read/read.h"
 #include "replication/state/statedb_damage.h"
@@ -50,6 +51,11 @@ void session_output_packet(struct session *s, struct packet *p, enum packet_wrap
     if (packet_is_presence(p))
         remote_presence_seen_occupant(s->user, p);
     if (is_row && (early_delivery_stored(s, p) || receipt_filter_stored(s, p)))
+        return;
+    /* A later session may belong to the device that confirmed the early copy. */
+    if (is_row && p->is_delivered && s->live.bound_us > p->stamp_us)
+        return;
+    if (early_delivery_is(p) && abandoned_session_holds_copy(s->user, p))
         return;
     struct outbound_queue_item *item = outbound_queue_item_new();
     if (early_delivery_is(p) && (s->worker->will_close || !early_delivery_begin(s, p, item))) {

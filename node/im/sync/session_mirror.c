@@ -12,7 +12,6 @@
 #include "node/im/core/user.h"
 #include "node/im/hub/hub_link.h"
 #include "node/im/message/answer_route.h"
-#include "node/im/message/degraded_send.h"
 #include "node/im/message/delivery.h"
 #include "node/im/message/early_delivery.h"
 #include "node/im/message/inbox.h"
@@ -359,29 +358,20 @@ static void session_mirror_bounce(struct im_worker *w, const Live__Bounce *m)
 void session_mirror_taken(struct im_worker *w, struct span session_id, uint64_t n,
                           const struct send_marks_mark *by)
 {
-    struct session *s = hashmap_find(&w->sessions, session_id);
-    const struct live_session *l = s ? NULL : hashmap_find(&w->mirrors, session_id);
-    if (s)
-        degraded_send_taken(s, n, by);
-    else if (l)
+    const struct live_session *l = hashmap_find(&w->mirrors, session_id);
+    if (l)
         live_send_taken(w, l, n, by);
 }
 
 static void session_mirror_receive_taken(struct im_worker *w, struct span user,
                                          const Live__Taken *m)
 {
+    const struct span by =
+        m->by ? span_of(m->by->session_id.data, m->by->session_id.len) : SPAN("");
     if (m->has_gap)
         spool_backlog_flush(w, user);
     if (m->spool_sequence)
-        spool_backlog_confirm(w, user, w->im->config.node_id, m->spool_sequence);
-    struct session *s =
-        hashmap_find(&w->sessions, span_of(m->session_id.data, m->session_id.len));
-    struct send_marks_mark by = {.epoch = m->by ? m->by->epoch : 0,
-                                 .seq = m->by ? m->by->seq : 0};
-    if (!s || !m->by || m->by->session_id.len != SESSION_ID_SIZE)
-        return;
-    memcpy(by.session_id, m->by->session_id.data, SESSION_ID_SIZE);
-    degraded_send_taken(s, m->n, &by);
+        spool_backlog_confirm(w, user, by, w->im->config.node_id, m->spool_sequence);
 }
 
 /* A node that lacks the sender's earlier messages refuses, because they must come first. */

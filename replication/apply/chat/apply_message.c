@@ -190,7 +190,7 @@ void apply_message_drop_of_session(struct apply *a, struct span user, struct spa
 
 /* ---- MessagePut -------------------------------------------------------------------------- */
 
-/* The sessions that received an early copy while there was no leader. */
+/* The sessions that received an early copy. A spool names only those that confirmed it. */
 struct message_early {
     ProtobufCBinaryData ids[MESSAGE_EARLY_MAX]; /* session ids */
     size_t count;
@@ -199,10 +199,10 @@ struct message_early {
 static void message_look_for_early(struct apply *a, const Store__MessagePut *c,
                                    struct message_early *early)
 {
-    for (size_t i = 0; i < c->n_early && i < MESSAGE_EARLY_MAX; i++) {
-        if (apply_session_sent_early(a, c->early[i]))
+    for (size_t i = 0; i < c->n_early && i < MESSAGE_EARLY_MAX; i++)
+        if (c->spooled ? apply_has_level(a, LEVEL_SPOOLED_RECIPIENTS)
+                       : apply_session_sent_early(a, c->early[i]))
             early->ids[early->count++] = c->early[i]->session_id;
-    }
 }
 
 static void message_row_put(struct apply *a, const Store__MessagePut *c, bool is_bounced,

@@ -253,7 +253,10 @@ void apply_session_end(struct apply *a, const Store__SessionEnd *c)
         session_row_fail(a, row);
     if (!has_ended)
         session_row_feed(a, row, STORE__FEED_ROW__KIND__SESSION_ENDED);
-    session_row_close(a, row, row->is_resumable && (row->is_resume_failed || !c->has_client_h));
+    /* Without a quorum, a client can enable resumption and the row not show it. */
+    const bool is_resumable =
+        row->is_resumable || (row->is_resume_failed && apply_has_level(a, LEVEL_COPY_CONTENT));
+    session_row_close(a, row, is_resumable && (row->is_resume_failed || !c->has_client_h));
     if (!has_ended && c->has_client_h && !c->is_resume_failed)
         apply_dedupe_session_closed(a, row);
 }

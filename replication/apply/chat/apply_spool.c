@@ -58,6 +58,29 @@ static uint64_t spooled_original(struct apply *a, const Store__MessagePut *c,
     return index;
 }
 
+/* The log index under which a later session has stored the message, or 0. A client resends what
+ * was not acknowledged when its session has ended, and this spool may have been unreachable. */
+static uint64_t spooled_resent(struct apply *a, const Store__MessagePut *c,
+                               const Store__SessionRow *session)
+{
+    Store__Spooled spooled = *c->spooled;
+    Store__MessagePut put = *c;
+    uint64_t index = 0;
+    /* The resent message can be committed before the end of the session. */
+    const bool has_ended =
+        !session || session->ended_us ||
+        apply_counters(a, span_text(session->user))->resume_failed_us > spooled.accepted_us;
+    const bool is_refused = session && session->is_resume_failed;
+
+    if (!(is_refused || (has_ended && spooled.session_epoch)) ||
+        !apply_has_level(a, LEVEL_COPY_CONTENT))
+        return 0;
+    spooled.may_be_resent = true;
+    put.spooled = &spooled;
+    (void)apply_checked(a, read_spool_original(a->view, &put, 0, READ_SPOOL_NEAR, &index));
+    return index;
+}
+
 /* See read_spool_minute_key(). */
 static void spooled_note_time(struct apply *a, uint64_t accepted_us)
 {
@@ -144,7 +167,9 @@ void apply_spool_put(struct apply *a, const Store__MessagePut *c)
         return;
     }
 
-    const uint64_t original = spooled_original(a, c, session);
+    uint64_t original = spooled_original(a, c, session);
+    if (original == 0)
+        original = spooled_resent(a, c, session);
     char *addressed = c->to;
     struct spooled_gone gone;
     c = spooled_follow_renames(a, c, &gone);

@@ -7,15 +7,14 @@
 #include "node/im/core/im_worker.h"
 #include "node/im/core/session_state.h"
 #include "node/im/core/user.h"
-#include "node/im/message/degraded_send.h"
 #include "node/im/session/session.h"
 #include "node/im/stream/session_input.h"
 #include "node/im/sync/im_peer.h"
-#include "tests/support/imcluster.h"
+#include "tests/support/imspool.h"
 
 static int setup(void **state)
 {
-    imcluster_setup(state);
+    imspool_setup(state);
     struct test *t = *state;
     imcluster_sign_in(&t->c, &t->a, N1, "alice", "x");
     imcluster_sign_in(&t->c, &t->b, N2, "bob", "y");
@@ -23,10 +22,11 @@ static int setup(void **state)
     return 0;
 }
 
-/* Makes one worker behave as if there were no leader. The fixture's replica always has one. */
+/* Keeps the session's messages uncommitted, as when there is neither a leader nor a spool. */
 static void set_outage(struct session *s, bool is_on)
 {
     struct im_worker *w = session_worker(s);
+    w->has_spool = false;
     degraded_mode_close(&w->degraded);
     w->degraded.is_on = is_on;
     if (is_on)
@@ -47,15 +47,13 @@ static size_t inbox_count(struct test *t, const char *user)
 static void a_message_is_delivered_early_and_stored_once(void **state)
 {
     struct test *t = *state;
-    set_outage(t->a.session, true);
+    imspool_lose_quorum(t);
     imclient_say(&t->a, BOB, "m");
-    degraded_send_session(t->a.session);
-    degraded_send_session(t->a.session); /* does not send it again */
     imclient_await(&t->b, "M " ALICE "/x m");
     for (int i = 0; i < 50; i++)
         imworld_turn(&t->c.nodes[N1]);
     assert_int_equal(t->a.safe, 1); /* the message is not acknowledged */
-    set_outage(t->a.session, false);
+    imspool_regain_quorum(t);
     IMWORLD_UNTIL(&t->c.nodes[N1], t->a.safe == 2);
     assert_int_equal(inbox_count(t, BOB), 1);
     assert_int_equal(session_acked(t->b.session, (uint32_t)t->b.seqs[t->b.count - 1]), 0);
@@ -66,43 +64,18 @@ static void a_message_is_delivered_early_and_stored_once(void **state)
     assert_int_equal(imclient_times(&t->b, "M " ALICE "/x m"), 1);
 }
 
-/* The recipient has the early copy and resumes on another node before the message is stored. */
-static void a_received_copy_is_not_repeated_after_a_takeover(void **state)
-{
-    struct test *t = *state;
-    set_outage(t->a.session, true);
-    imclient_say(&t->a, BOB, "m");
-    degraded_send_session(t->a.session);
-    imclient_await(&t->b, "M " ALICE "/x m");
-    for (int i = 0; i < 50; i++) /* the sender's node learns of the delivery */
-        imworld_turn(&t->c.nodes[N1]);
-    const uint64_t h = t->b.seqs[t->b.count - 1];
-    imcluster_kill(&t->c, N2);
-    imclient_resume(&t->b2, &t->c.nodes[N3], &t->b, (uint32_t)h);
-    assert_int_equal(t->b2.resumed, SESSION_RESUMED);
-    set_outage(t->a.session, false);
-    IMWORLD_UNTIL(&t->c.nodes[N1], t->a.safe == 2);
-    imclient_say(&t->a, BOB, "next");
-    imclient_await(&t->b2, "M " ALICE "/x next");
-    assert_int_equal(imclient_times(&t->b2, "M " ALICE "/x m"), 0);
-    IMWORLD_UNTIL(&t->c.nodes[N1], inbox_count(t, BOB) == 1); /* only "next" */
-}
-
 /* The h of the resume request shows that the client did not receive the early copy. */
 static void a_missed_copy_is_delivered_after_a_takeover(void **state)
 {
     struct test *t = *state;
     const uint64_t h = t->b.seqs[t->b.count - 1];
-    set_outage(t->a.session, true);
+    imspool_lose_quorum(t);
     imclient_say(&t->a, BOB, "m");
-    degraded_send_session(t->a.session);
     imclient_await(&t->b, "M " ALICE "/x m");
-    for (int i = 0; i < 50; i++)
-        imworld_turn(&t->c.nodes[N1]);
     imcluster_kill(&t->c, N2);
     imclient_resume(&t->b2, &t->c.nodes[N3], &t->b, (uint32_t)h);
     assert_int_equal(t->b2.resumed, SESSION_RESUMED);
-    set_outage(t->a.session, false);
+    imspool_regain_quorum(t);
     imclient_await(&t->b2, "M " ALICE "/x m");
 }
 
@@ -111,9 +84,8 @@ static void a_copy_hides_no_new_message_with_its_number(void **state)
 {
     struct test *t = *state;
     const uint64_t h = t->a.seqs[t->a.count - 1];
-    set_outage(t->a.session, true);
+    imspool_lose_quorum(t);
     imclient_say(&t->a, BOB, "m");
-    degraded_send_session(t->a.session);
     imclient_await(&t->b, "M " ALICE "/x m");
     imclient_resume(&t->a2, &t->c.nodes[N3], &t->a, (uint32_t)h);
     assert_int_equal(t->a2.resumed_h, 1);
@@ -134,9 +106,8 @@ static void messages_without_an_id_differ_by_their_body(void **state)
 {
     struct test *t = *state;
     const uint64_t h = t->a.seqs[t->a.count - 1];
-    set_outage(t->a.session, true);
+    imspool_lose_quorum(t);
     say_without_id(&t->a, "m");
-    degraded_send_session(t->a.session);
     imclient_await(&t->b, "M " ALICE "/x m");
     imclient_resume(&t->a2, &t->c.nodes[N3], &t->a, (uint32_t)h);
     say_without_id(&t->a2, "new");
@@ -146,11 +117,10 @@ static void messages_without_an_id_differ_by_their_body(void **state)
 static void a_message_without_an_id_arrives_once(void **state)
 {
     struct test *t = *state;
-    set_outage(t->a.session, true);
+    imspool_lose_quorum(t);
     say_without_id(&t->a, "m");
-    degraded_send_session(t->a.session);
     imclient_await(&t->b, "M " ALICE "/x m");
-    set_outage(t->a.session, false);
+    imspool_regain_quorum(t);
     imclient_say(&t->a, BOB, "next");
     imclient_await(&t->b, "M " ALICE "/x next");
     assert_int_equal(imclient_times(&t->b, "M " ALICE "/x m"), 1);
@@ -177,9 +147,8 @@ static void miss_an_older_message(struct test *t, unsigned how)
 {
     imcluster_sign_in(&t->c, &t->b3, N1, "bob", "z");
     imcluster_sign_in(&t->c, &t->carol, N3, "carol", "x");
-    set_outage(t->a.session, true);
+    imspool_lose_quorum(t);
     imclient_say(&t->a, BOB, "early");
-    degraded_send_session(t->a.session);
     imclient_await(&t->b, "M " ALICE "/x early");
     imclient_await(&t->b3, "M " ALICE "/x early");
     const uint64_t h = t->b.seqs[t->b.count - 1];
@@ -192,7 +161,7 @@ static void miss_an_older_message(struct test *t, unsigned how)
     imclient_await(&t->b3, "M " CAROL "/x older");
     if (!(how & IS_DETACHED))
         imclient_await(&t->b, "M " CAROL "/x older");
-    set_outage(t->a.session, false);
+    imspool_regain_quorum(t);
     IMWORLD_UNTIL(&t->c.nodes[N1], t->a.safe == 2);
     const uint64_t other_h = t->b3.seqs[t->b3.count - 1];
     assert_int_equal(session_acked(t->b3.session, (uint32_t)other_h), 0);
@@ -348,15 +317,16 @@ static void held_presence_is_not_sent_to_a_blocked_contact(void **state)
     assert_int_equal(imclient_times(&t->b3, "P " ALICE "/x available 5"), 0);
 }
 
-/* ---- Early copies that arrive late ------------------------------------------------------- */
+/* ---- Early copies from release 0.1.0 ----------------------------------------------------- */
 
-/* Builds the node-to-node message with an early copy of Alice's next message to Bob. */
+/* Builds the note with which a node of 0.1.0 sends an early copy of Alice's next message. */
 static void make_copy(struct test *t, struct strbuf *ret_note)
 {
     const struct live_session *from = &t->a.session->live;
     const struct packet fields = {.kind = PACKET_CHAT,
                                   .from = session_info_address(t->a.session),
                                   .to = SPAN(BOB),
+                                  .id = SPAN("m"),
                                   .body = SPAN("m"),
                                   .n = t->a.session->inbound.last_n + 1,
                                   .bound_index = from->bound_index};
@@ -364,6 +334,19 @@ static void make_copy(struct test *t, struct strbuf *ret_note)
     memcpy(copy->sender_id, from->id, PACKET_SENDER_SIZE);
     live_session_pack_packet(&t->b.session->live, copy, PACKET_WRAP_NONE, 0, ret_note);
     packet_unref(copy);
+}
+
+static void a_copy_without_a_spool_arrives_once(void **state)
+{
+    struct test *t = *state;
+    CLEANUP(strbuf_done) struct strbuf note = {0};
+    make_copy(t, &note);
+    im_peer_received(t->c.nodes[N2].im, t->c.nodes[N1].node_id, strbuf_span(&note));
+    imclient_await(&t->b, "M " ALICE "/x m");
+    imclient_say(&t->a, BOB, "m");
+    imclient_say(&t->a, BOB, "next");
+    imclient_await(&t->b, "M " ALICE "/x next");
+    assert_int_equal(imclient_times(&t->b, "M " ALICE "/x m"), 1);
 }
 
 /* The node link was slower than the log: a client that has the message gets no early copy. */
@@ -407,42 +390,28 @@ static void a_copy_of_an_ended_session_is_dropped(void **state)
     assert_int_equal(imclient_times(&t->b, "M " ALICE "/x m"), 1);
 }
 
+#define CASE(name) cmocka_unit_test_setup_teardown(name, setup, imspool_teardown)
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(a_message_is_delivered_early_and_stored_once, setup,
-                                        imcluster_teardown),
-        cmocka_unit_test_setup_teardown(a_received_copy_is_not_repeated_after_a_takeover, setup,
-                                        imcluster_teardown),
-        cmocka_unit_test_setup_teardown(a_missed_copy_is_delivered_after_a_takeover, setup,
-                                        imcluster_teardown),
-        cmocka_unit_test_setup_teardown(a_copy_hides_no_new_message_with_its_number, setup,
-                                        imcluster_teardown),
-        cmocka_unit_test_setup_teardown(messages_without_an_id_differ_by_their_body, setup,
-                                        imcluster_teardown),
-        cmocka_unit_test_setup_teardown(a_message_without_an_id_arrives_once, setup,
-                                        imcluster_teardown),
-        cmocka_unit_test_setup_teardown(later_commands_wait_until_a_refusal_is_logged, setup,
-                                        imcluster_teardown),
-        cmocka_unit_test_setup_teardown(a_copy_hides_no_older_message, setup,
-                                        imcluster_teardown),
-        cmocka_unit_test_setup_teardown(a_copy_hides_no_message_queued_while_detached, setup,
-                                        imcluster_teardown),
-        cmocka_unit_test_setup_teardown(an_acknowledged_copy_hides_no_older_message, setup,
-                                        imcluster_teardown),
-        cmocka_unit_test_setup_teardown(a_held_stanza_is_dropped_with_its_message, setup,
-                                        imcluster_teardown),
-        cmocka_unit_test_setup_teardown(held_presence_is_not_sent_if_a_newer_session_exists,
-                                        setup, imcluster_teardown),
-        cmocka_unit_test_setup_teardown(held_presence_is_sent_after_a_takeover, setup,
-                                        imcluster_teardown),
-        cmocka_unit_test_setup_teardown(held_presence_is_not_sent_after_a_newer_one, setup,
-                                        imcluster_teardown),
-        cmocka_unit_test_setup_teardown(held_presence_is_not_sent_to_a_blocked_contact, setup,
-                                        imcluster_teardown),
-        cmocka_unit_test_setup_teardown(a_late_copy_is_dropped, setup, imcluster_teardown),
-        cmocka_unit_test_setup_teardown(a_copy_of_an_ended_session_is_dropped, setup,
-                                        imcluster_teardown),
+        CASE(a_message_is_delivered_early_and_stored_once),
+        CASE(a_missed_copy_is_delivered_after_a_takeover),
+        CASE(a_copy_hides_no_new_message_with_its_number),
+        CASE(messages_without_an_id_differ_by_their_body),
+        CASE(a_message_without_an_id_arrives_once),
+        CASE(later_commands_wait_until_a_refusal_is_logged),
+        CASE(a_copy_hides_no_older_message),
+        CASE(a_copy_hides_no_message_queued_while_detached),
+        CASE(an_acknowledged_copy_hides_no_older_message),
+        CASE(a_held_stanza_is_dropped_with_its_message),
+        CASE(held_presence_is_not_sent_if_a_newer_session_exists),
+        CASE(held_presence_is_sent_after_a_takeover),
+        CASE(held_presence_is_not_sent_after_a_newer_one),
+        CASE(held_presence_is_not_sent_to_a_blocked_contact),
+        CASE(a_copy_without_a_spool_arrives_once),
+        CASE(a_late_copy_is_dropped),
+        CASE(a_copy_of_an_ended_session_is_dropped),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -220,6 +220,17 @@ static void a_receipt_that_falls_back_arrives_once(void **state)
     IMWORLD_UNTIL(t->b.w, newest_for_alice(&t->b) == 0);
 }
 
+static void a_resumption_confirms_its_row(void **state)
+{
+    struct test *t = *state;
+    gather(t);
+    relay(t, ALICE, "receipt");
+    imclient_say(&t->b, ALICE, "message");
+    imclient_await(&t->a, FROM_BOB "message");
+    imclient_resume(&t->a2, t->a.w, &t->a, (uint32_t)session_sent(t->a.session));
+    IMWORLD_UNTIL(t->b.w, newest_for_alice(&t->b) == 0);
+}
+
 static void its_unconfirmed_row_goes_to_the_next_session(void **state)
 {
     struct test *t = *state;
@@ -319,6 +330,7 @@ int main(void)
         CASE(a_hung_node_delays_no_message_to_others),
         CASE(later_stanzas_do_not_wait_for_the_recipient),
         CASE(a_receipt_that_falls_back_arrives_once),
+        CASE(a_resumption_confirms_its_row),
         CASE(its_unconfirmed_row_goes_to_the_next_session),
         CASE(a_chat_state_stays_behind_a_receipt_that_falls_back),
         CASE(a_lost_receipt_takes_a_confirmed_one_to_the_log),

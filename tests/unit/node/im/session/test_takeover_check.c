@@ -26,7 +26,7 @@ static void move_bob(struct test *t, uint64_t h)
     imclient_resume(&t->b2, &t->c.nodes[N3], &t->b, (uint32_t)h);
 }
 
-static void h_covers_a_message_behind_an_unconfirmed_status(void **state)
+static void a_session_does_not_resume_without_an_overdue_status(void **state)
 {
     struct test *t = *state;
     imcluster_sign_in(&t->c, &t->a, N1, "alice", "x");
@@ -37,6 +37,23 @@ static void h_covers_a_message_behind_an_unconfirmed_status(void **state)
     imclient_say(&t->b, BOB, "stored");
     assert_int_equal(t->b.session->inbound.flight_count, 0);
     imclient_await(&t->b, "M " BOB "/y stored");
+    move_bob(t, 0);
+    assert_int_equal(t->b2.resumed_h, 3);
+    assert_int_equal(t->b2.resumed, SESSION_RESUME_FAILED);
+}
+
+/* The mirror has the status, but its owner gets no confirmation in time. */
+static void h_covers_a_message_behind_an_unconfirmed_status(void **state)
+{
+    struct test *t = *state;
+    imcluster_sign_in(&t->c, &t->a, N1, "alice", "x");
+    imcluster_sign_in(&t->c, &t->b, N2, "bob", "y");
+    IMWORLD_UNTIL(t->a.w, t->b.safe == 1);
+    imclient_show(&t->b, PRESENCE_AVAILABLE, 1, NULL);
+    t->b.session->inbound.overdue_n = t->b.session->inbound.last_n + 1;
+    imclient_say(&t->b, BOB, "stored");
+    imclient_await_stored(&t->b);
+    live_send_flush(&t->b.session->worker->live_send);
     move_bob(t, 0);
     assert_int_equal(t->b2.resumed_h, 3);
     imclient_say(&t->b2, ALICE, "new");
@@ -131,6 +148,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(h_covers_a_message_behind_an_unconfirmed_status,
+                                        imcluster_setup, imcluster_teardown),
+        cmocka_unit_test_setup_teardown(a_session_does_not_resume_without_an_overdue_status,
                                         imcluster_setup, imcluster_teardown),
         cmocka_unit_test_setup_teardown(h_covers_a_message_behind_the_initial_presence,
                                         imcluster_setup, imcluster_teardown),

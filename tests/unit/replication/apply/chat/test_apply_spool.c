@@ -184,6 +184,38 @@ static void an_original_that_is_spooled_after_its_copy_is_dropped(void **state)
     assert_string_equal(store_inbox(s, STORE_BOB), "");
 }
 
+static Store__Result__Outcome resend_in_new_session(struct store *s)
+{
+    (void)store_bind(s, 'b', STORE_ALICE, "b", true);
+    return store_message(s, (struct store_message){.from = STORE_ALICE "/b",
+                                                   .to = STORE_BOB,
+                                                   .session = 'b',
+                                                   .epoch = 1,
+                                                   .n = 1,
+                                                   .origin_id = "id"})
+        .outcome;
+}
+
+static void an_original_from_a_late_spool_is_dropped(void **state)
+{
+    struct store *s = *state;
+    const Store__Spooled original = {
+        .sequence = 1, .applied_index = store_bind(s, 'a', STORE_ALICE, "a", true).index};
+    assert_int_equal(store_end(s, 'a', 1, 0, true).outcome, DONE);
+    assert_int_equal(resend_in_new_session(s), DONE);
+    assert_int_equal(put_spooled(s, 'a', STORE_BOB, original).outcome, DUPLICATE);
+}
+
+/* The quorum was lost between the bind and the entry that enables resumption. */
+static void a_copy_is_dropped_although_the_row_is_not_resumable(void **state)
+{
+    struct store *s = *state;
+    (void)store_bind(s, 'a', STORE_ALICE, "a", false);
+    assert_int_equal(put_normally(s, 1).outcome, DONE);
+    assert_int_equal(store_end(s, 'a', 1, 0, true).outcome, DONE);
+    assert_int_equal(resend_in_new_session(s), DUPLICATE);
+}
+
 static void a_later_session_may_use_the_id_of_a_resent_message(void **state)
 {
     struct store *s = *state;
@@ -483,6 +515,8 @@ int main(void)
         CASE(a_spooled_message_is_stored_beside_a_new_text_with_its_id),
         CASE(a_resent_message_is_spooled_by_the_new_node),
         CASE(a_query_by_date_uses_the_time_of_acceptance),
+        CASE(an_original_from_a_late_spool_is_dropped),
+        CASE(a_copy_is_dropped_although_the_row_is_not_resumable),
         CASE(a_refusal_is_returned_to_the_sender),
         CASE(a_successor_of_the_recipient_gets_nothing),
         CASE(a_successor_of_the_sender_gets_nothing),
