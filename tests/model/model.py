@@ -65,7 +65,8 @@ MUTANTS = {
     "sender_of_earlier_release": ("no_dedupe",),
     "abandoned": ("no_end", "local_offer", "not_held", "confirmed_in_memory", "eager_feed",
                   "claim_first"),
-    "early": ("no_end", "acked_copy", "unnamed_copy", "put_in_flight"),
+    "early": ("no_end", "acked_unsynced", "acked_copy", "no_sequence", "no_original",
+              "forgotten_spool", "unnamed_copy", "hidden_message", "put_in_flight"),
     "receipt": ("no_end", "confirmed_by_node", "no_fallback", "overtaken_receipt", "eager_receipt",
                 "stale_confirmation"),
 }
