@@ -2,6 +2,7 @@
 /* Private header of the files service_*.c.
  *
  *     device --stream--> node/im of a node --> replica --> sim_node     (on every node)
+ *                            ├── spool --> service_disk
  *                            └── service_cluster --> service_links */
 #pragma once
 
@@ -9,6 +10,7 @@
 
 #include "node/im/core/im.h"
 #include "replication/state/statedb.h"
+#include "tests/sim/service/service_disk.h"
 #include "tests/sim/service/service_life.h"
 #include "tests/sim/service/service_links.h"
 #include "tests/sim/service/service_loop.h"
@@ -36,13 +38,18 @@ struct service_node {
     size_t number;
     char dir[SERVICE_PATH_SIZE];
     struct sim_node *node;
+    struct service_disk disk;
+    bool is_excluded; /* its partner has taken over, so it must join again before it starts */
     /* The running process: */
     struct replica *replica;
     struct loop *loops[SERVICE_WORKERS + 1]; /* the last is the cluster's */
     struct service_cluster cluster;
     struct sim_clock_event look;
-    struct im *im;      /* NULL until the node serves clients */
-    uint64_t life;      /* incarnation: counts process starts */
+    struct im *im;       /* NULL until the node serves clients */
+    struct spool *spool; /* likewise */
+    uint64_t life;       /* incarnation: counts process starts */
+    uint64_t started_us;
+    uint64_t age_ms;    /* see service_loop_set_age() */
     uint64_t served_us; /* when its IM core started */
     uint64_t paused_until_us;
     uint64_t hung_until_us; /* end of the cluster thread's last hang */
@@ -62,17 +69,35 @@ enum service_stanza_kind {
     SERVICE_BLOCK,
 };
 
+/* When a device first got a message. */
+struct service_arrival {
+    uint64_t process; /* see service_stream_process() */
+    char session_id[SESSION_ID_SIZE];
+    uint64_t h_process; /* where the device abandoned that session; 0: it did not */
+    bool is_degraded;   /* the node had no quorum, or the session no claim */
+    bool is_h_stored;   /* the log has the h with which it did so */
+};
+
 struct service_message {
     enum service_stanza_kind kind; /* MESSAGE, CHAT_STATE or RECEIPT */
     uint8_t from, to_user;         /* device, user */
     int to_device;                 /* -1: the bare JID */
+    uint64_t id;                   /* the stanza's ID; its text is the message's number */
     bool is_acknowledged, is_refused;
-    size_t about;    /* of a receipt: the message that it confirms */
-    bool may_repeat; /* resent without knowing whether it had arrived */
+    uint64_t returned_index; /* of the log entry that last returned it to its sender, or 0 */
+    bool is_given_up;        /* not resent after a resumption, so it need not arrive */
+    size_t about;            /* of a receipt: the message that it confirms */
+    bool may_repeat;         /* resent without knowing whether it had arrived */
     uint64_t sent_us;
-    uint64_t sent_session;                 /* the sender's session counter then */
-    uint64_t sent_moves;                   /* the sender's stream counter then */
-    uint64_t early_moves[SERVICE_DEVICES]; /* stream counter at an early copy; 0: none */
+    uint64_t sent_session; /* the sender's session counter then */
+    uint64_t sent_moves;   /* the sender's stream counter then */
+    struct service_arrival arrivals[SERVICE_DEVICES];
+    bool had_early[SERVICE_DEVICES];
+    unsigned try_count; /* by its client, and by a node that proposed and spooled it */
+    uint32_t nodes;     /* a bit for each node that got it from its sender */
+    uint64_t provisional_process; /* that got it in a provisional session, or 0 */
+    bool was_delivered; /* a spool stored it after a device had confirmed the early copy */
+    bool was_degraded;  /* a node spooled or refused it without a quorum */
     uint8_t got[SERVICE_DEVICES], copies[SERVICE_DEVICES];
     bool had_carbon[SERVICE_DEVICES];
     uint64_t receipt_session[SERVICE_DEVICES]; /* in which it got a receipt for this; 0: none */
@@ -92,10 +117,6 @@ struct service_stanza {
     enum service_stanza_kind kind;
     size_t number; /* of the message or presence; for a block see service_block.c */
     uint64_t last_sent_us;
-    /* The node that got it last, if its cluster thread then hung beyond HOLD_QUEUE_EARLIER_MS.
-     */
-    const struct service_node *hung_node;
-    uint64_t hung_until_us;
 };
 
 /* One device's view of another device's presence. */
@@ -116,6 +137,13 @@ struct service_device {
     struct service_stream *stream;
     struct sim_clock_event act, answer, deadline;
 
+    /* How its client differs from others. */
+    bool counts_ids;          /* from 1 in each session */
+    bool binds_after_refusal; /* on the same stream, instead of trying to resume again */
+    bool gives_up_messages;   /* after a resumption, it may not resend the last ones */
+    uint64_t last_id;
+    bool is_abandoning; /* its bind names a session that it could not resume */
+
     /* Its session, as the client knows it. */
     char id[SESSION_ID_SIZE];
     bool has_id;
@@ -126,19 +154,21 @@ struct service_device {
     uint64_t answered;
     struct service_stanza *open; /* the unacknowledged stanzas: sent - acked of them */
     size_t open_count, open_capacity;
-    uint64_t acked_stored;         /* count at the last acknowledged persistent message */
-    uint64_t acked_us;             /* when it sent its last acknowledged stanza */
-    uint64_t shown_n;              /* count at the last acknowledged presence */
-    uint64_t shown_us;             /* when that presence was sent */
-    bool is_shown_alone;           /* sent in a partition, so maybe only one node has it */
-    struct service_stanza overdue; /* a message that stopped waiting for that presence */
-    bool is_doubted;               /* its node lacks that presence, so it must resend */
-    uint64_t presence;             /* counts the presence updates it sent */
-    bool is_available;             /* according to its last presence */
-    uint64_t available_since;      /* since when availability is acked; or UINT64_MAX */
-    uint64_t available_n;          /* the stanza whose ack sets available_since */
-    uint64_t gone_session;         /* last session in which it went unavailable */
-    uint64_t missed_session;       /* session in which it was wrongly shown as offline */
+    uint64_t acked_stored; /* count at the last acknowledged persistent message */
+    uint64_t acked_us;     /* when it sent its last acknowledged stanza */
+    /* The stream, and acked_stored, when its node began to acknowledge without a quorum. */
+    const struct service_stream *local_stream; /* NULL: the other nodes have the count */
+    uint64_t local_since;
+    uint64_t shown_n;         /* count at the last acknowledged presence */
+    uint64_t shown_us;        /* when that presence was sent */
+    bool is_shown_alone;      /* sent in a partition, so maybe only one node has it */
+    bool is_doubted;          /* its node lacks that presence, so it must resend */
+    uint64_t presence;        /* counts the presence updates it sent */
+    bool is_available;        /* according to its last presence */
+    uint64_t available_since; /* since when availability is acked; or UINT64_MAX */
+    uint64_t available_n;     /* the stanza whose ack sets available_since */
+    uint64_t gone_session;    /* last session in which it went unavailable */
+    uint64_t missed_session;  /* session in which it was wrongly shown as offline */
     struct service_view views[SERVICE_DEVICES];
     size_t last_message[SERVICE_DEVICES]; /* highest number from each device; 0: none */
 };
@@ -166,15 +196,17 @@ struct service {
     bool is_partitioned;     /* the network is partitioned */
     uint64_t partitioned_us; /* end of the last partition or pause; 0: none */
     bool is_healing, is_quiet;
+    uint32_t level; /* the cluster's command level */
 
     size_t node_count;
     uint64_t ids[SERVICE_NODES_MAX];
     struct service_node nodes[SERVICE_NODES_MAX];
-    struct sim_clock_event plan, nemesis, watchdog;
+    struct sim_clock_event plan, pair, nemesis, watchdog;
     size_t hanging;                        /* the last node with a hung thread */
     uint64_t hung_since_us, hung_until_us; /* last unbroken period of hangs */
     size_t setup_count, setup_done;
     uint64_t setup_index;
+    uint64_t applied_index; /* the highest of any node */
 
     struct service_device devices[SERVICE_DEVICES];
     struct service_block blocks[SERVICE_USERS][SERVICE_USERS];
@@ -206,6 +238,8 @@ void service_user_name(size_t user, char *ret_name); /* SERVICE_ADDRESS_SIZE */
 void service_node_install(struct service *s, size_t number);
 void service_node_start(struct service_node *n);
 void service_node_crash(struct service_node *n, bool is_power_cut);
+/* The node starts under a new ID, with only its spool. */
+void service_node_replace(struct service_node *n, uint64_t id);
 void service_node_pause(struct service_node *n, uint64_t until_us);
 /* Stalls only the node's cluster thread. */
 void service_node_hang(struct service_node *n, uint64_t until_us);
@@ -220,8 +254,15 @@ struct service_cluster *service_node_cluster(size_t node, void *arg);
 
 /* Forms a cluster of the nodes, with a domain and mutually subscribed users. */
 void service_setup_begin(struct service *s);
+/* Lets the leader make every node a voter. */
+void service_setup_add_voters(struct service *s);
 bool service_setup_is_done(const struct service *s);
 void service_setup_answered(struct service *s, struct proposal *p);
+
+/* ---- service_pair.c --------------------------------------------------------------------- */
+
+/* Does nothing unless the cluster is a pair. */
+void service_pair_begin(struct service *s);
 
 /* ---- service_stream.c ------------------------------------------------------------------- */
 
@@ -236,8 +277,8 @@ enum service_event {
     SERVICE_UP_ANSWER,   /* number: h */
     SERVICE_UP_CLOSE,
     SERVICE_UP_LOST,      /* the node detects the disconnect */
-    SERVICE_DOWN_STANZA,  /* number: its count; text: its content */
-    SERVICE_DOWN_ACK,     /* number: h */
+    SERVICE_DOWN_STANZA,  /* number: its count; other: is_degraded; text: its content */
+    SERVICE_DOWN_ACK,     /* number: h; other: whether only its node has that count */
     SERVICE_DOWN_REQUEST, /* for an acknowledgement */
     SERVICE_DOWN_BOUND,   /* number: -rc, text: session id */
     SERVICE_DOWN_RESUMED, /* number: h; other: the session's presence_n */
@@ -252,6 +293,8 @@ void service_stream_send_up(struct service_stream *stream, enum service_event ki
                             uint64_t number);
 /* The device drops the connection. The node notices after a delay. */
 void service_stream_leave(struct service_stream *stream);
+/* A number, not 0, for the process that serves the stream. */
+uint64_t service_stream_process(const struct service_stream *stream);
 size_t service_stream_node(const struct service_stream *stream);
 /* Breaks all connections of a node whose process has crashed. */
 void service_stream_crash(struct service_node *n);
@@ -293,18 +336,36 @@ void service_judge_acknowledged(struct service_device *d, const struct service_s
 /* The device cannot learn which unacknowledged messages arrived, so resending may duplicate
  * them. */
 void service_judge_lost_count(struct service_device *d);
+/* No node may have learned the device's h, so it may get its messages again. */
+void service_judge_lost_h(struct service_device *d);
+/* The device gives up its session. Only the node that has refused to resume it has its h. */
+void service_judge_abandoned(struct service_device *d);
+/* The log has the final h of the session with this ID. */
+void service_judge_h_stored(struct service *s, struct span session_id);
+/* The process of this stream gets the message from its sender. */
+void service_judge_tried(struct service_message *m, const struct service_stream *stream,
+                         bool is_provisional);
 /* The device logs out, without waiting for that to be committed. */
 void service_judge_signed_out(struct service_device *d);
 /* Initial presence flushes the inbox, which may hold messages that the device has seen as
  * carbons. */
 void service_judge_available(struct service_device *d);
 /* Checks a stanza that the device received. */
-void service_judge_got(struct service_device *d, struct span text);
+void service_judge_got(struct service_device *d, struct span text, bool is_degraded);
 /* The device resumed its session. presence_n: the count of the last presence that the node
  * knows. */
 void service_judge_resumed(struct service_device *d, uint64_t presence_n);
 /* Whether the final invariants hold. If not, why describes the first violation. */
 bool service_judge_is_settled(struct service *s, struct strbuf *why);
+
+/* ---- service_log.c ---------------------------------------------------------------------- */
+
+void service_log_begin(struct service *s);
+/* A node has applied the entry. command may be NULL. */
+void service_log_applied(uint64_t index, const Store__Command *command,
+                         const Store__Result *result);
+/* The number of the spooled message that this entry returned to its sender. */
+size_t service_log_find_returned(const struct service *s, uint64_t index);
 
 /* ---- service_doubt.c -------------------------------------------------------------------- */
 
@@ -312,14 +373,11 @@ bool service_judge_is_settled(struct service *s, struct strbuf *why);
  * presence_n. */
 void service_doubt(struct service_device *d, uint64_t presence_n);
 /* Whether a failed resumption may report this h although more was acknowledged: it omits only
- * transient stanzas, and two nodes have lost their memory since. */
+ * transient stanzas, and two nodes have lost their memory since. Or it omits only what another
+ * process has acknowledged without a quorum. */
 bool service_doubt_allows_h(const struct service_device *d, uint64_t h);
 /* Whether the network was partitioned at any time since since_us, or shortly before. */
 bool service_doubt_was_partitioned(const struct service *s, uint64_t since_us);
-/* Records whether the device's node hangs as the stanza is sent. */
-void service_doubt_note_hang(const struct service_device *d, struct service_stanza *stanza);
-/* The message that stopped waiting for the presence open[i]; without one, hung_node is NULL. */
-struct service_stanza service_doubt_find_overdue(const struct service_device *d, size_t i);
 
 /* ---- service_fault.c -------------------------------------------------------------------- */
 

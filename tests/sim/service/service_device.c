@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Devices are simulated XEP-0198 clients. They send messages and presence, lose their
  * connections, resume on any node with the exact count, and try another node after a timeout.
- * When a session has ended, they log in again and resend what was not acknowledged. */
+ * When a session has ended, they log in again and resend what was not acknowledged. Each device
+ * draws some habits of real clients (struct service_device). */
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -17,6 +18,7 @@ enum {
     HURRY_US = 30 * SIM_CLOCK_MS,     /* the same, for an impatient client */
     AGAIN_US = 200 * SIM_CLOCK_MS,
     BURST_MAX = 8,
+    UNIQUE_IDS = 1000001, /* the first ID that no other stanza has */
 };
 
 static void device_wait(struct service_device *d, uint64_t up_to_us)
@@ -29,6 +31,11 @@ static void device_leave(struct service_device *d)
 {
     if (d->stream)
         service_stream_leave(d->stream);
+    if (d->is_abandoning) { /* the node may not have got the bind */
+        service_judge_lost_count(d);
+        service_judge_lost_h(d);
+    }
+    d->is_abandoning = false;
     d->stream = NULL;
     sim_clock_cancel(&d->service->clock, &d->answer);
     sim_clock_cancel(&d->service->clock, &d->deadline);
@@ -37,13 +44,12 @@ static void device_leave(struct service_device *d)
 
 /* ---- Sending ---------------------------------------------------------------------------- */
 
-static void device_transmit(struct service_device *d, struct service_stanza *stanza)
+static void device_transmit(struct service_device *d, const struct service_stanza *stanza)
 {
     static const enum service_event events[] = {
         [SERVICE_MESSAGE] = SERVICE_UP_MESSAGE, [SERVICE_CHAT_STATE] = SERVICE_UP_MESSAGE,
         [SERVICE_RECEIPT] = SERVICE_UP_MESSAGE, [SERVICE_PRESENCE] = SERVICE_UP_PRESENCE,
         [SERVICE_GONE] = SERVICE_UP_GONE,       [SERVICE_BLOCK] = SERVICE_UP_BLOCK};
-    service_doubt_note_hang(d, stanza);
     service_stream_send_up(d->stream, events[stanza->kind], stanza->number);
 }
 
@@ -79,6 +85,12 @@ static void device_send_presence(struct service_device *d, bool is_available)
     service_device_send(d, is_available ? SERVICE_PRESENCE : SERVICE_GONE, ++d->presence);
 }
 
+/* The ID of a new stanza. A resent one keeps its ID. */
+static uint64_t device_next_id(struct service_device *d)
+{
+    return d->counts_ids ? ++d->last_id : UNIQUE_IDS + d->service->message_count;
+}
+
 static void device_send_message(struct service_device *d)
 {
     struct service *s = d->service;
@@ -88,14 +100,16 @@ static void device_send_message(struct service_device *d)
                                       .from = (uint8_t)d->number,
                                       .to_user = (uint8_t)s->devices[to].user,
                                       .to_device = service_below(s, 4) == 0 ? (int)to : -1,
+                                      .id = device_next_id(d),
                                       .sent_us = s->clock.now_us,
                                       .sent_session = d->session,
                                       .sent_moves = d->moves};
     const size_t number = service_judge_sent(s, &m);
     char user[SERVICE_ADDRESS_SIZE];
     service_user_name(m.to_user, user);
-    SERVICE_TRACE(s, "%s sends %zu to %s", d->address, number,
-                  m.to_device < 0 ? user : s->devices[to].address);
+    SERVICE_TRACE(s, "%s sends %zu to %s, ID %" PRIu64 "%s", d->address, number,
+                  m.to_device < 0 ? user : s->devices[to].address, m.id,
+                  m.kind == SERVICE_CHAT_STATE ? ", a chat state" : "");
     service_device_send(d, m.kind, number);
 }
 
@@ -110,6 +124,7 @@ void service_device_confirm(struct service_device *d, size_t about)
                                       .from = (uint8_t)d->number,
                                       .to_user = (uint8_t)to->user,
                                       .to_device = service_below(s, 4) ? (int)to->number : -1,
+                                      .id = device_next_id(d),
                                       .sent_us = s->clock.now_us,
                                       .sent_session = d->session,
                                       .sent_moves = d->moves};
@@ -143,7 +158,6 @@ static void device_acked(struct service_device *d, uint64_t h)
             d->shown_n = d->acked + i + 1;
             d->shown_us = d->open[i].last_sent_us;
             d->is_shown_alone = service_doubt_was_partitioned(s, d->shown_us);
-            d->overdue = service_doubt_find_overdue(d, i);
         }
     }
     memmove(d->open, d->open + count, (d->open_count - count) * sizeof(*d->open));
@@ -172,7 +186,8 @@ static void device_answer_later(struct service_device *d)
         sim_clock_set(&s->clock, &d->answer, s->clock.now_us + service_below(s, ANSWER_US));
 }
 
-static void device_received(struct service_device *d, uint64_t place, struct span text)
+static void device_received(struct service_device *d, uint64_t place, struct span text,
+                            bool is_degraded)
 {
     struct service *s = d->service;
     if (place != d->has + 1)
@@ -180,7 +195,7 @@ static void device_received(struct service_device *d, uint64_t place, struct spa
                            d->address, place, d->has);
     d->has++;
     SERVICE_TRACE(s, "%s gets %" PRIu64 ": %.*s", d->address, d->has, SPAN_ARG(text));
-    service_judge_got(d, text);
+    service_judge_got(d, text, is_degraded);
     device_answer_later(d);
 }
 
@@ -241,6 +256,9 @@ static void device_bound(struct service_device *d, uint64_t rc, struct span id)
     s->report->sign_ins++;
     d->stale_until_us = s->clock.now_us + SERVICE_STALE_US;
     d->session++;
+    d->last_id = 0;
+    d->local_stream = NULL;
+    d->is_abandoning = false;
     d->state = SERVICE_ONLINE;
     d->has_id = true;
     memcpy(d->id, id.ptr, SESSION_ID_SIZE);
@@ -258,6 +276,20 @@ static void device_bound(struct service_device *d, uint64_t rc, struct span id)
     device_wait(d, ACT_US);
 }
 
+/* Drops the last unacknowledged messages, as XEP-0198 allows. New stanzas take their numbers.
+ */
+static void device_give_up_messages(struct service_device *d)
+{
+    struct service *s = d->service;
+    while (d->open_count > 0 && d->open[d->open_count - 1].kind == SERVICE_MESSAGE &&
+           service_below(s, 4) > 0) {
+        const size_t number = d->open[--d->open_count].number;
+        SERVICE_TRACE(s, "%s does not resend %zu", d->address, number);
+        s->messages[number].is_given_up = true;
+        d->sent--;
+    }
+}
+
 static void device_resumed(struct service_device *d, uint64_t h, uint64_t presence_n)
 {
     struct service *s = d->service;
@@ -266,11 +298,22 @@ static void device_resumed(struct service_device *d, uint64_t h, uint64_t presen
     s->report->resumes++;
     d->stale_until_us = s->clock.now_us + SERVICE_STALE_US;
     d->state = SERVICE_ONLINE;
+    d->local_stream = NULL;
     device_acked(d, h);
     service_judge_resumed(d, presence_n);
+    if (d->gives_up_messages)
+        device_give_up_messages(d);
     for (size_t i = 0; i < d->open_count; i++)
         device_transmit(d, &d->open[i]);
     device_wait(d, ACT_US);
+}
+
+static void device_bind_after_refusal(struct service_device *d)
+{
+    struct service *s = d->service;
+    SERVICE_TRACE(s, "%s signs in on the same stream", d->address);
+    service_stream_send_up(d->stream, SERVICE_UP_BIND, 0);
+    sim_clock_set(&s->clock, &d->deadline, s->clock.now_us + TIMEOUT_US);
 }
 
 static void device_refused(struct service_device *d, enum session_resumed outcome, uint64_t h)
@@ -286,6 +329,7 @@ static void device_refused(struct service_device *d, enum session_resumed outcom
     case SESSION_RESUME_UNKNOWN:
         s->report->unknown_resumes++;
         service_judge_lost_count(d);
+        service_judge_abandoned(d);
         device_forget_session(d);
         break;
     case SESSION_RESUME_BAD_COUNT:
@@ -293,9 +337,19 @@ static void device_refused(struct service_device *d, enum session_resumed outcom
                            d->has, service_stream_node(d->stream) + 1);
         break;
     case SESSION_RESUME_BUSY:
+        d->is_abandoning = d->binds_after_refusal;
+        if (d->is_abandoning) {
+            service_judge_abandoned(d);
+            device_forget_session(d);
+        }
+        break;
     case SESSION_RESUME_OVERTAKEN:
     case SESSION_RESUMED:
         break;
+    }
+    if (d->binds_after_refusal && !d->has_id) {
+        device_bind_after_refusal(d);
+        return;
     }
     device_leave(d);
     device_wait(d, AGAIN_US);
@@ -310,9 +364,12 @@ void service_device_receive(struct service_device *d, enum service_event event, 
         sim_clock_cancel(&s->clock, &d->deadline);
     switch (event) {
     case SERVICE_DOWN_STANZA:
-        device_received(d, number, text);
+        device_received(d, number, text, other);
         break;
     case SERVICE_DOWN_ACK:
+        if (!d->local_stream)
+            d->local_since = d->acked_stored;
+        d->local_stream = other ? d->stream : NULL;
         device_acked(d, number);
         break;
     case SERVICE_DOWN_REQUEST:
@@ -417,6 +474,10 @@ void service_device_begin(struct service *s)
         d->number = i;
         d->user = i % SERVICE_USERS;
         d->available_since = UINT64_MAX;
+        /* At level 1, the store cannot tell what these clients resend. */
+        d->counts_ids = service_below(s, 2) && s->level > 1;
+        d->binds_after_refusal = service_below(s, 2) && s->level > 1;
+        d->gives_up_messages = service_below(s, 3) == 0 && s->level > 1;
         service_user_name(d->user, user);
         (void)snprintf(d->resource, sizeof(d->resource), "d%zu", i);
         (void)snprintf(d->address, sizeof(d->address), "%.20s/d%zu", user, i);

@@ -1,14 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A doubt: a client resumes on a node that does not know its last presence, although that
  * stanza was acknowledged. At least two nodes hold an acknowledged presence in memory, so a
- * doubt is allowed when two nodes were lost at once. If a later message stopped waiting for the
- * presence (HOLD_QUEUE_EARLIER_MS), only one node holds it. Messages may then bypass the client
- * until it sends presence again. */
+ * doubt is allowed when two nodes were lost at once. Messages may then bypass the client until
+ * it sends presence again. */
 #include <inttypes.h>
 
 #include "node/im/core/im_worker.h"
 #include "node/im/core/session_state.h"
-#include "node/im/stream/hold_queue.h"
 #include "node/im/sync/live_receive.h"
 #include "tests/sim/service/service_core.h"
 
@@ -34,30 +32,13 @@ static bool doubt_is_known(const struct service_node *n, const struct service_de
 static bool doubt_is_heard(const struct service_node *n, const struct service_node *by,
                            const struct service_device *d)
 {
-    return im_worker_has_peer(doubt_worker(n, d), by->number + 1,
+    return im_worker_has_peer(doubt_worker(n, d), d->service->ids[by->number],
                               atomic_cell_get(&sim_node_shared(by->node)->epoch));
 }
 
 bool service_doubt_was_partitioned(const struct service *s, uint64_t since_us)
 {
     return s->is_partitioned || (s->partitioned_us && since_us < s->partitioned_us + RESYNC_US);
-}
-
-void service_doubt_note_hang(const struct service_device *d, struct service_stanza *stanza)
-{
-    const struct service *s = d->service;
-    const struct service_node *n = &s->nodes[service_stream_node(d->stream)];
-    const uint64_t due_us = s->clock.now_us + (uint64_t)HOLD_QUEUE_EARLIER_MS * SIM_CLOCK_MS;
-    stanza->hung_node = n->hung_until_us > due_us ? n : NULL;
-    stanza->hung_until_us = n->hung_until_us;
-}
-
-struct service_stanza service_doubt_find_overdue(const struct service_device *d, size_t i)
-{
-    for (; i < d->open_count && d->open[i].hung_node; i++)
-        if (d->open[i].kind == SERVICE_MESSAGE)
-            return d->open[i];
-    return (struct service_stanza){0};
 }
 
 /* Whether the doubt is a bug: the node could have learned the presence from another node, or no
@@ -68,20 +49,16 @@ static bool doubt_is_wrong(const struct service_device *d, const struct service_
     const bool can_hear = !service_doubt_was_partitioned(s, s->clock.now_us) &&
                           s->clock.now_us >= here->hung_until_us + RESYNC_US;
     size_t lost_count = 0, known_count = 0;
-    const struct service_node *hung = d->overdue.hung_node;
-    const bool is_lost_with_node = hung && (!hung->im || hung->served_us > d->shown_us);
     for (size_t i = 0; i < s->node_count; i++) {
         const struct service_node *n = &s->nodes[i];
         lost_count += !n->im || n->served_us > d->shown_us;
         if (!n->im || n == here || !doubt_is_known(n, d))
             continue;
         known_count++;
-        if (n == hung && s->clock.now_us < d->overdue.hung_until_us)
-            continue;
         if (can_hear && doubt_is_heard(n, here, d) && doubt_is_heard(here, n, d))
             return true;
     }
-    return known_count == 0 && lost_count < 2 && !d->is_shown_alone && !is_lost_with_node;
+    return known_count == 0 && lost_count < 2 && !d->is_shown_alone;
 }
 
 bool service_doubt_allows_h(const struct service_device *d, uint64_t h)
@@ -90,6 +67,9 @@ bool service_doubt_allows_h(const struct service_device *d, uint64_t h)
     size_t lost_count = 0;
     for (size_t i = 0; i < s->node_count; i++)
         lost_count += !s->nodes[i].im || s->nodes[i].served_us > d->acked_us;
+    if (d->local_stream &&
+        service_stream_process(d->local_stream) != service_stream_process(d->stream))
+        return h < d->acked && h >= d->local_since;
     return h < d->acked && h >= d->acked_stored && lost_count >= 2;
 }
 

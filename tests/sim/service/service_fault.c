@@ -59,13 +59,16 @@ static void fault_slow(struct service *s, size_t node)
                                              .flush_max_us =
                                                  1 + service_below(s, 200ULL * SIM_CLOCK_MS),
                                              .clock_rate = SIM_NET_ALWAYS};
-    if (may(s, SERVICE_FAULT_DISKS))
+    if (may(s, SERVICE_FAULT_DISKS)) {
         sim_node_set_weather(s->nodes[node].node, &weather);
+        s->nodes[node].disk.sync_max_us = weather.sync_max_us;
+    }
     if (!may(s, SERVICE_FAULT_HUNG_DISKS))
         return;
     const uint64_t until_us = s->clock.now_us + service_below(s, 14 * SERVICE_SECOND_US);
     SERVICE_TRACE(s, "the disk of n%zu hangs", node + 1);
     sim_node_hang_disk(s->nodes[node].node, until_us);
+    s->nodes[node].disk.hung_until_us = until_us;
     s->partitioned_us = MAX(s->partitioned_us, until_us);
 }
 
@@ -173,5 +176,7 @@ void service_fault_end(struct service *s)
         service_node_start(&s->nodes[i]);
         sim_node_set_weather(s->nodes[i].node, &calm);
         sim_node_hang_disk(s->nodes[i].node, 0);
+        s->nodes[i].disk.sync_max_us = calm.sync_max_us;
+        s->nodes[i].disk.hung_until_us = 0;
     }
 }

@@ -15,6 +15,7 @@
 #include "base/util/hashmap.h"
 #include "base/util/mem.h"
 #include "node/im/stream/order_barrier.h"
+#include "replication/raft/level.h"
 #include "replication/read/read.h"
 #include "replication/state/statedb_scan.h"
 #include "tests/sim/service/service_core.h"
@@ -32,6 +33,18 @@ size_t service_judge_sent(struct service *s, const struct service_message *m)
     return s->message_count;
 }
 
+/* The log has no record of a provisional session. If its client resends a message, only the
+ * same spool can recognize that, and only from another such session. */
+void service_judge_tried(struct service_message *m, const struct service_stream *stream,
+                         bool is_provisional)
+{
+    const uint64_t process = is_provisional ? service_stream_process(stream) : 0;
+    m->may_repeat |= m->provisional_process && m->provisional_process != process;
+    m->provisional_process = process;
+    m->nodes |= 1U << service_stream_node(stream);
+    m->try_count++;
+}
+
 void service_judge_acknowledged(struct service_device *d, const struct service_stanza *stanza)
 {
     if (stanza->kind == SERVICE_MESSAGE || stanza->kind == SERVICE_RECEIPT)
@@ -45,11 +58,36 @@ void service_judge_lost_count(struct service_device *d)
             d->service->messages[d->open[i].number].may_repeat = true;
 }
 
-void service_judge_signed_out(struct service_device *d)
+void service_judge_lost_h(struct service_device *d)
 {
     struct service *s = d->service;
     for (size_t i = 1; i <= s->message_count && s->faults; i++)
         s->messages[i].may_return[d->number] |= s->messages[i].got[d->number] > 0;
+}
+
+void service_judge_abandoned(struct service_device *d)
+{
+    struct service *s = d->service;
+    for (size_t i = 1; i <= s->message_count; i++) {
+        struct service_arrival *first = &s->messages[i].arrivals[d->number];
+        if (memcmp(first->session_id, d->id, SESSION_ID_SIZE) == 0)
+            first->h_process = service_stream_process(d->stream);
+    }
+}
+
+void service_judge_h_stored(struct service *s, struct span session_id)
+{
+    for (size_t i = 1; i <= s->message_count; i++)
+        for (size_t k = 0; k < SERVICE_DEVICES; k++) {
+            struct service_arrival *first = &s->messages[i].arrivals[k];
+            first->is_h_stored |=
+                memcmp(first->session_id, session_id.ptr, SESSION_ID_SIZE) == 0;
+        }
+}
+
+void service_judge_signed_out(struct service_device *d)
+{
+    service_judge_lost_h(d);
     service_judge_lost_count(d);
 }
 
@@ -67,18 +105,26 @@ static bool judge_was_available(const struct service_device *d, const struct ser
     return is_meant && d->available_since < m->sent_us;
 }
 
-/* Whether a duplicate is allowed because the device had an early copy. It is if both ends have
- * reconnected since (without --strict, either end), or the sender had to log in again. The
- * sender then resends the message, and nothing was stored that could identify the duplicate. */
-static bool judge_was_early(const struct service_device *d, const struct service_message *m)
+/* Whether the device may get the message again, because this node cannot know of the first
+ * delivery without a quorum. The process that made that delivery knows, unless the device gave
+ * its h to another one. */
+static bool judge_may_be_unknown(const struct service_device *d,
+                                 const struct service_arrival *first, bool is_degraded)
 {
-    const struct service_device *from = &d->service->devices[m->from];
-    const uint64_t moves = m->early_moves[d->number];
-    const bool has_moved = d->moves > moves, has_from_moved = from->moves > m->sent_moves;
-    if (moves == 0)
+    const uint64_t process = service_stream_process(d->stream);
+    const bool is_new_session = memcmp(first->session_id, d->id, SESSION_ID_SIZE) != 0;
+    if (d->service->config->is_strict ||
+        (process == first->process && (!first->h_process || first->h_process == process)))
         return false;
-    return from->session > m->sent_session || (has_moved && has_from_moved) ||
-           (!d->service->config->is_strict && (has_moved || has_from_moved));
+    return first->is_degraded ||
+           (is_new_session && (is_degraded || (first->h_process && !first->is_h_stored)));
+}
+
+/* The log does not wait for a node's spool, so a sender that changes nodes overtakes it. */
+static bool judge_may_be_overtaken(const struct service_message *m,
+                                   const struct service_message *later, bool is_early)
+{
+    return (is_early || m->was_degraded) && __builtin_popcount(m->nodes | later->nodes) > 1;
 }
 
 /* Whether threads have hung for about as long as the ordering barrier holds a message behind
@@ -90,7 +136,8 @@ static bool judge_is_slow(const struct service *s)
            s->clock.now_us < s->hung_until_us + limit_us;
 }
 
-static void judge_message(struct service_device *d, size_t number, bool is_early)
+static void judge_message(struct service_device *d, size_t number, bool is_early,
+                          bool is_degraded)
 {
     struct service *s = d->service;
     struct service_message *m = &s->messages[number];
@@ -98,23 +145,33 @@ static void judge_message(struct service_device *d, size_t number, bool is_early
     s->report->received++;
     if (m->kind == SERVICE_RECEIPT) {
         m->got[d->number] = 1;
-        s->messages[m->about].receipt_session[d->number] = d->session;
+        if (!is_early) /* see below */
+            s->messages[m->about].receipt_session[d->number] = d->session;
         return;
     }
-    const bool is_strict =
-        m->kind == SERVICE_MESSAGE && !m->may_repeat && !judge_was_early(d, m);
+    struct service_arrival *first = &m->arrivals[d->number];
+    /* The store keeps no record of a refused message, so a second try is a new message. */
+    m->may_repeat |= m->returned_index && m->try_count > 1;
+    const bool is_strict = m->kind == SERVICE_MESSAGE && !m->may_repeat &&
+                           !(m->got[d->number] && judge_may_be_unknown(d, first, is_degraded));
+    if (!m->got[d->number]) {
+        *first = (struct service_arrival){.process = service_stream_process(d->stream),
+                                          .is_degraded = is_degraded || is_early};
+        memcpy(first->session_id, d->id, SESSION_ID_SIZE);
+    }
     /* Transient stanzas and early copies do not wait for a quorum, so on a lagging node they
      * overtake stored messages. */
     const bool is_stored = m->kind == SERVICE_MESSAGE && !is_early;
-    if (is_early)
-        m->early_moves[d->number] = d->moves;
+    s->report->early_copies += is_early;
+    m->had_early[d->number] |= is_early;
     if (m->got[d->number]++ && is_strict && !m->may_return[d->number])
         sim_history_broken(&s->history, "%s gets message %zu twice", d->address, number);
     /* A chat state can be out of order when its sender reconnects and resends it. */
     const bool must_be_in_order =
         m->kind != SERVICE_MESSAGE && !(s->faults & SERVICE_FAULT_ROUGH) &&
         s->devices[m->from].moves == m->sent_moves && !judge_is_slow(s);
-    if (number < *last && (is_strict || must_be_in_order) && judge_was_available(d, m))
+    if (number < *last && (is_strict || must_be_in_order) && judge_was_available(d, m) &&
+        !judge_may_be_overtaken(m, &s->messages[*last], is_early))
         sim_history_broken(&s->history, "%s gets message %zu after %zu", d->address, number,
                            *last);
     if (number > *last && (is_stored || !(s->faults & SERVICE_FAULT_ROUGH)))
@@ -189,17 +246,19 @@ void service_judge_resumed(struct service_device *d, uint64_t presence_n)
                            d->address);
 }
 
-void service_judge_got(struct service_device *d, struct span text)
+void service_judge_got(struct service_device *d, struct span text, bool is_degraded)
 {
     char line[80];
     (void)snprintf(line, sizeof(line), "%.*s", SPAN_ARG(text));
     const size_t number = *line == 'M' || *line == 'S' || *line == 'R' || *line == 'E'
                               ? strtoull(line + 2, NULL, 10)
                               : 0;
+    if (*line == 'E')
+        d->service->messages[number].was_degraded |= is_degraded;
     if (*line == 'R')
         d->service->messages[number].had_carbon[d->number] = true;
     if (*line == 'M' || *line == 'R') /* the message, or a received carbon */
-        judge_message(d, number, strstr(line, "@0") != NULL);
+        judge_message(d, number, strstr(line, " spooled") != NULL, is_degraded);
     else if (*line == 'S')
         judge_copy(d, number);
     else if (*line == 'E')
@@ -218,7 +277,7 @@ static void judge_refused(struct service *s, size_t number)
 {
     const struct service_message *m = &s->messages[number];
     for (size_t i = 0; i < SERVICE_DEVICES; i++)
-        if (m->got[i] > 0 && m->early_moves[i] == 0)
+        if (m->got[i] > 0 && !m->had_early[i])
             sim_history_broken(&s->history, "%s has got message %zu, which was refused",
                                s->devices[i].address, number);
 }
@@ -251,16 +310,18 @@ static bool judge_messages(struct service *s, struct strbuf *why)
         bool has_anybody = false;
         if (m->kind != SERVICE_MESSAGE)
             continue;
-        if (m->is_refused && !m->may_repeat)
+        /* Without a quorum, one try can be refused and another be stored. */
+        if (m->is_refused && !m->may_repeat && !(m->was_degraded && m->try_count > 1))
             judge_refused(s, i);
-        if (m->is_refused || judge_may_be_refused(s, m))
+        if (m->is_refused || m->is_given_up || judge_may_be_refused(s, m))
             continue;
+        const bool is_for_all = !m->was_delivered || s->level >= LEVEL_SPOOLED_RECIPIENTS;
         for (size_t k = 0; k < SERVICE_DEVICES; k++) {
             const struct service_device *d = &s->devices[k];
             if (d->user != m->to_user)
                 continue;
             has_anybody |= m->got[k] > 0;
-            if (m->got[k] == 0 && judge_was_available(d, m)) {
+            if (m->got[k] == 0 && judge_was_available(d, m) && is_for_all) {
                 strbuf_printf(why, "%s has not got message %zu", d->address, i);
                 return false;
             }
@@ -347,6 +408,11 @@ static bool judge_stores(struct service *s, struct strbuf *why)
     for (size_t i = 1; i < s->node_count; i++)
         if (statedb_index(sim_node_state(s->nodes[i].node)) != applied) {
             strbuf_printf(why, "the nodes have different applied indexes");
+            return false;
+        }
+    for (size_t i = 0; i < s->node_count; i++)
+        if (service_disk_count(&s->nodes[i].disk) > 0) {
+            strbuf_printf(why, "the spool of n%zu is not empty", i + 1);
             return false;
         }
     if (!judge_contents(s))

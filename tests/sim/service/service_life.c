@@ -28,11 +28,12 @@ static void life_begin(struct service *s)
     service_loop_begin(&s->clock, prng_next(&s->prng));
     sim_net_init(&s->net, &s->clock, prng_next(&s->prng), s->node_count, &calm,
                  service_node_arrived, s);
-    s->links = service_links_new(&s->net, prng_next(&s->prng), service_node_cluster, s);
+    s->links = service_links_new(&s->net, s->ids, prng_next(&s->prng), service_node_cluster, s);
     for (size_t i = 0; i < s->node_count; i++)
         s->ids[i] = i + 1;
     for (size_t i = 0; i < s->node_count; i++)
         service_node_install(s, i);
+    service_log_begin(s);
     service_setup_begin(s);
 }
 
@@ -113,10 +114,11 @@ int service_life_run(const struct sim_config *config, struct service_report *ret
     s->config = config;
     s->report = ret_report;
     *ret_report = (struct service_report){0};
-    service_mutant_choose_level(config->seed);
+    s->level = service_mutant_choose_level(config->seed);
     prng_seed(&s->prng, config->seed);
     s->faults = config->faults & (uint32_t)prng_next(&s->prng);
-    const size_t drawn = service_below(s, 5) == 0 ? 5 : 3;
+    const size_t larger = service_below(s, 5) == 0 ? 5 : 3;
+    const size_t drawn = config->seed % 4 == 0 ? 2 : larger;
     s->node_count = config->node_count ? config->node_count : drawn;
     const uint64_t seconds = config->seconds ? config->seconds : 3 + service_below(s, 10);
     if (service_below(s, 5) == 0)
@@ -128,6 +130,7 @@ int service_life_run(const struct sim_config *config, struct service_report *ret
     if (life_set_up(s)) {
         service_device_begin(s);
         service_fault_begin(s);
+        service_pair_begin(s);
         if (life_run(s, seconds * SERVICE_SECOND_US))
             life_heal(s);
     }

@@ -31,9 +31,10 @@ enum service_fault {
 struct service_report {
     struct sim_trace trace;
     uint64_t messages, received, sign_ins, resumes, moves, failed_resumes, unknown_resumes;
-    uint64_t crashes, fetched;
-    uint64_t doubts;     /* service_doubt.c */
-    uint64_t settled_ms; /* the longest recovery time */
+    uint64_t crashes, takeovers, fetched;
+    uint64_t early_copies; /* that devices got */
+    uint64_t doubts;       /* service_doubt.c */
+    uint64_t settled_ms;   /* the longest recovery time */
 };
 
 /* Returns 0, or ERR_CORRUPT with a message in why. */

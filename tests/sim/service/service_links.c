@@ -43,6 +43,7 @@ struct links {
 
 struct service_links {
     struct sim_net *net;
+    const uint64_t *ids;
     struct prng prng;
     service_links_of cluster_of;
     void *arg;
@@ -123,7 +124,7 @@ static int wire_send(struct service_link *l, enum link_batch_channel channel, st
         return ERR_CLOSED;
     struct frame *f = mem_zeroed(1, sizeof(*f) + bytes.size + 1);
     f->message = (struct message){.deliver = frame_came, .discard = frame_discard};
-    f->from = l->from + 1;
+    f->from = l->all->ids[l->from];
     f->channel = channel;
     f->size = bytes.size;
     if (bytes.size)
@@ -135,21 +136,30 @@ static int wire_send(struct service_link *l, enum link_batch_channel channel, st
     return 0;
 }
 
+/* The index of the node with this ID, or that of l's own node, to which no link is ever up. */
+static size_t links_node_of(const struct links *l, uint64_t id)
+{
+    for (size_t i = 0; i < l->all->net->node_count; i++)
+        if (l->all->ids[i] == id)
+            return i;
+    return l->node;
+}
+
 int links_send(struct links *l, uint64_t to, enum link_class class,
                enum link_batch_channel channel, struct span message)
 {
     (void)class;
-    return wire_send(&l->all->links[l->node][to - 1], channel, message);
+    return wire_send(&l->all->links[l->node][links_node_of(l, to)], channel, message);
 }
 
 bool links_is_up(const struct links *l, uint64_t peer)
 {
-    return l->all->links[l->node][peer - 1].is_up;
+    return l->all->links[l->node][links_node_of(l, peer)].is_up;
 }
 
 bool links_is_called_by(const struct links *l, uint64_t peer)
 {
-    return l->all->links[peer - 1][l->node].is_up;
+    return l->all->links[links_node_of(l, peer)][l->node].is_up;
 }
 
 /* ---- Up and down ------------------------------------------------------------------------ */
@@ -186,7 +196,7 @@ static void wire_change(struct service_link *l, bool is_up, bool is_refused)
     struct news *n = mem_zeroed(1, sizeof(*n));
     *n = (struct news){.message = {.deliver = news_came, .discard = news_discard},
                        .to = dialer,
-                       .node = l->to + 1,
+                       .node = l->all->ids[l->to],
                        .is_up = is_up,
                        .is_refused = is_refused};
     loop_reply(dialer->loop, &n->message);
@@ -227,6 +237,13 @@ static void look_happens(struct sim_clock_event *event, void *arg)
     sim_clock_set(all->net->clock, event, all->net->clock->now_us + LOOK_US);
 }
 
+void service_links_break(struct service_links *all, size_t node)
+{
+    for (size_t i = 0; i < all->net->node_count; i++)
+        if (all->links[i][node].is_up)
+            wire_change(&all->links[i][node], false, true);
+}
+
 void service_links_forget(struct service_links *all, size_t node)
 {
     for (size_t i = 0; i < all->net->node_count; i++) {
@@ -243,11 +260,12 @@ struct links **service_links_end(struct service_links *all, size_t node)
     return &all->borrowed[node];
 }
 
-struct service_links *service_links_new(struct sim_net *net, uint64_t seed,
+struct service_links *service_links_new(struct sim_net *net, const uint64_t *ids, uint64_t seed,
                                         service_links_of cluster_of, void *arg)
 {
     struct service_links *all = mem_zeroed(1, sizeof(*all));
     all->net = net;
+    all->ids = ids;
     all->cluster_of = cluster_of;
     all->arg = arg;
     prng_seed(&all->prng, seed);

@@ -18,13 +18,16 @@ struct service_links;
 /* Returns the cluster context of the process on a machine, or NULL if none runs. */
 typedef struct service_cluster *(*service_links_of)(size_t node, void *arg);
 
-/* Node i has the id i + 1. All arguments are borrowed. */
-struct service_links *service_links_new(struct sim_net *net, uint64_t seed,
+/* ids: the current ID of each node. All arguments are borrowed. */
+struct service_links *service_links_new(struct sim_net *net, const uint64_t *ids, uint64_t seed,
                                         service_links_of cluster_of, void *arg);
 void service_links_free(struct service_links *all);
 
 /* One node's end, for service_cluster_open(). */
 struct links **service_links_end(struct service_links *all, size_t node);
+
+/* Breaks the links to a node. Call it before the node's ID changes. */
+void service_links_break(struct service_links *all, size_t node);
 
 /* Resets a machine's links when its process dies or starts. */
 void service_links_forget(struct service_links *all, size_t node);

@@ -11,6 +11,7 @@
 #include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/hashmap.h"
+#include "base/util/macros.h"
 #include "base/util/mem.h"
 
 enum {
@@ -33,6 +34,9 @@ struct loop {
     uint64_t age_ms; /* offset of its clock from the simulation's */
     uint64_t now_ms; /* as of its last iteration */
     uint64_t paused_until_us;
+    uint64_t (*blocks_until)(void *arg); /* may be NULL */
+    void *blocking_arg;
+    uint64_t blocked_until_us; /* 0: not blocked */
 };
 
 static struct {
@@ -132,8 +136,7 @@ static void queue_discard(struct queue *q)
 /* Schedules an iteration for due_us at the latest. */
 static void loop_wake(struct loop *loop, uint64_t due_us)
 {
-    if (due_us < loop->paused_until_us)
-        due_us = loop->paused_until_us;
+    due_us = MAX(due_us, MAX(loop->paused_until_us, loop->blocked_until_us));
     if (!loop->turn.place || due_us < loop->turn.due_us)
         sim_clock_set(world.clock, &loop->turn, due_us);
 }
@@ -149,11 +152,20 @@ static bool loop_is_busy(const struct loop *loop)
     return loop->mail.head || loop->local.head || loop->at_end.head;
 }
 
+static bool loop_blocks(struct loop *loop)
+{
+    const uint64_t until_us = loop->blocks_until ? loop->blocks_until(loop->blocking_arg) : 0;
+    loop->blocked_until_us = until_us > world_us() ? until_us : 0;
+    return loop->blocked_until_us != 0;
+}
+
 static void service_loop_finish_turn(struct loop *loop)
 {
     for (int i = 0; i < LOOP_PASSES_MAX && (loop->local.head || loop->at_end.head); i++) {
         loop->local_count = 0;
         queue_deliver(&loop->local, loop->owner);
+        if (loop_blocks(loop))
+            return;
         if (!loop->local.head)
             queue_deliver(&loop->at_end, loop->owner);
     }
@@ -173,10 +185,14 @@ static void loop_take_turn(struct loop *loop)
     struct loop *outer = world.current;
     world.current = loop;
     loop->now_ms = loop->age_ms + world_us() / SIM_CLOCK_MS;
-    wheel_advance(loop->wheel, loop->now_ms);
-    service_loop_finish_turn(loop);
-    loop_drain(loop);
-    service_loop_finish_turn(loop);
+    if (loop->blocked_until_us)
+        service_loop_finish_turn(loop);
+    if (!loop->blocked_until_us) {
+        wheel_advance(loop->wheel, loop->now_ms);
+        service_loop_finish_turn(loop);
+        loop_drain(loop);
+        service_loop_finish_turn(loop);
+    }
     world.current = outer;
 }
 
@@ -206,6 +222,13 @@ void service_loop_set_age(struct loop *loop, uint64_t ms)
     wheel_new(loop->now_ms, &loop->wheel);
 }
 
+void service_loop_set_blocking(struct loop *loop, uint64_t (*blocks_until)(void *arg),
+                               void *arg)
+{
+    loop->blocks_until = blocks_until;
+    loop->blocking_arg = arg;
+}
+
 void service_loop_pause(struct loop *loop, uint64_t until_us)
 {
     loop->paused_until_us = until_us;
@@ -215,6 +238,8 @@ void service_loop_pause(struct loop *loop, uint64_t until_us)
 
 bool service_loop_finish(struct loop *const *loops, size_t count, const bool *is_done)
 {
+    for (size_t i = 0; i < count; i++)
+        loops[i]->blocks_until = NULL;
     for (int turns = 0; !*is_done && turns < LOOP_TURNS_MAX; turns++) {
         uint64_t wait_ms = UINT64_MAX;
         bool is_busy = false;
@@ -264,23 +289,21 @@ void loop_free(struct loop *loop)
     free(loop);
 }
 
-/* Only log_writer.c calls these, and sim_node.c does not use its thread. */
+/* A simulated loop has no thread. It runs from loop_new() until loop_free(). */
 int loop_start(struct loop *loop)
 {
     (void)loop;
-    abort();
+    return 0;
 }
 
 void loop_stop(struct loop *loop)
 {
     (void)loop;
-    abort();
 }
 
 void loop_join(struct loop *loop)
 {
     (void)loop;
-    abort();
 }
 
 void loop_set_owner(struct loop *loop, void *owner)

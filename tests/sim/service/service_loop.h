@@ -26,6 +26,11 @@ void service_loop_set_age(struct loop *loop, uint64_t ms);
 /* Pauses the loop until that time. */
 void service_loop_pause(struct loop *loop, uint64_t until_us);
 
+/* Lets the end of each iteration block, as a sync does. blocks_until() returns the time until
+ * which the loop does nothing else, and is then asked again. */
+void service_loop_set_blocking(struct loop *loop, uint64_t (*blocks_until)(void *arg),
+                               void *arg);
+
 /* Calls a function in the context of the loop. */
 void service_loop_call(struct loop *loop, void (*call)(void *arg), void *arg);
 

@@ -12,11 +12,14 @@
 #include "replication/apply/applier.h"
 #include "replication/apply/apply.h"
 #include "replication/apply/chat/apply_message.h"
+#include "replication/raft/command.h"
+#include "replication/raft/level.h"
 #include "replication/read/read.h"
 #include "replication/read/read_feed.h"
 #include "replication/state/statedb_core.h"
+#include "tests/sim/service/service_core.h"
 
-enum { CURSOR_ROWS = 64, FEED_JUMP = 8 };
+enum { CURSOR_ROWS = 64, FEED_JUMP = 8, OFFERS_MAX = 256 };
 
 const struct sim_mutant service_mutant_table[] = {
     [SERVICE_MUTANT_NONE] = {"none", "nothing is broken", 0},
@@ -44,11 +47,29 @@ const struct sim_mutant service_mutant_table[] = {
                                    0},
     [SERVICE_MUTANT_SURE_REFUSAL] = {"sure-refusal", "what may have been stored is refused", 0},
     [SERVICE_MUTANT_FAST_LOG] = {"fast-log", "messages overtake earlier transient stanzas", 0},
+    [SERVICE_MUTANT_SAME_ID] = {"same-id", "a new text under a reused ID counts as a copy", 0},
+    [SERVICE_MUTANT_SAME_NUMBER] =
+        {"same-number", "a new message under the number of a spooled one is dropped", 0},
+    [SERVICE_MUTANT_LATE_COPY] = {"late-copy",
+                                  "a message whose proposal was committed gets an early copy",
+                                  0},
+    [SERVICE_MUTANT_SECOND_OFFER] =
+        {"second-offer", "only the first offer of an original finds its resent copy", 0},
+    [SERVICE_MUTANT_LOCAL_COUNT] = {"local-count",
+                                    "a takeover ignores what was acknowledged without a quorum",
+                                    0},
     {NULL, NULL, 0},
 };
 
 static enum service_mutant alive;
-static bool is_upgrading;
+static uint32_t level_max;
+
+/* For second-offer: the stored messages that matched an early copy from another session. */
+static struct {
+    char session_id[SESSION_ID_SIZE];
+    uint64_t index;
+} offers[OFFERS_MAX];
+static size_t offer_count;
 
 bool service_mutant_plant(const char *name, const char *dir)
 {
@@ -67,10 +88,15 @@ bool service_mutant_is(enum service_mutant which)
     return alive == which;
 }
 
-void service_mutant_choose_level(uint64_t seed)
+uint32_t service_mutant_choose_level(uint64_t seed)
 {
-    is_upgrading =
+    const bool is_upgrading =
         seed % 4 == 3 || alive == SERVICE_MUTANT_LAST_PUT || alive == SERVICE_MUTANT_OLD_MARKS;
+    level_max = alive == SERVICE_MUTANT_SAME_ID ? LEVEL_COPY_CONTENT - 1 : COMMAND_LEVEL;
+    if (is_upgrading)
+        level_max = 1;
+    offer_count = 0;
+    return level_max;
 }
 
 /* Nodes agree on a session's newest mirror by forwarding the records of other nodes' sessions,
@@ -166,7 +192,9 @@ int __wrap_applier_apply(struct statedb_batch *batch, uint64_t index,
         else if (command->body_case == STORE__COMMAND__BODY_MESSAGE_PUT)
             mutant_break_put(batch, command->message_put);
     }
-    return __real_applier_apply(batch, index, header, command, arena, ret_result);
+    const int rc = __real_applier_apply(batch, index, header, command, arena, ret_result);
+    service_log_applied(index, command, ret_result);
+    return rc;
 }
 
 void __real_apply_message_delivered(struct apply *a, struct span user, uint64_t index);
@@ -233,14 +261,69 @@ bool __wrap_order_barrier_holds(struct order_barrier_wait *wait,
            __real_order_barrier_holds(wait, log, w, own, to);
 }
 
+bool __real_apply_dedupe_was_spooled(struct apply *a, const Store__MessagePut *c);
+bool __wrap_apply_dedupe_was_spooled(struct apply *a, const Store__MessagePut *c);
+bool __wrap_apply_dedupe_was_spooled(struct apply *a, const Store__MessagePut *c)
+{
+    if (alive != SERVICE_MUTANT_SAME_NUMBER)
+        return __real_apply_dedupe_was_spooled(a, c);
+    return a->session && c->origin->n <= a->session->spooled_n;
+}
+
+bool __real_early_delivery_is_stored(const struct im_worker *w, const struct packet *p);
+bool __wrap_early_delivery_is_stored(const struct im_worker *w, const struct packet *p);
+bool __wrap_early_delivery_is_stored(const struct im_worker *w, const struct packet *p)
+{
+    struct packet changed = *p;
+    if (alive == SERVICE_MUTANT_LATE_COPY && p->spool_sequence)
+        changed.n = UINT64_MAX; /* beyond every stored stanza */
+    return __real_early_delivery_is_stored(w, &changed);
+}
+
+bool __real_early_delivery_stored(struct session *s, const struct packet *p);
+bool __wrap_early_delivery_stored(struct session *s, const struct packet *p);
+bool __wrap_early_delivery_stored(struct session *s, const struct packet *p)
+{
+    if (alive != SERVICE_MUTANT_SECOND_OFFER || packet_was_early(p, session_info_id(s)) ||
+        early_delivery_is_among(&s->early.copies, p))
+        return __real_early_delivery_stored(s, p);
+    for (size_t i = 0; i < offer_count; i++)
+        if (offers[i].index == p->index &&
+            memcmp(offers[i].session_id, s->live.id, SESSION_ID_SIZE) == 0)
+            return false;
+    const bool has_copy = __real_early_delivery_stored(s, p);
+    if (has_copy && offer_count < OFFERS_MAX) {
+        memcpy(offers[offer_count].session_id, s->live.id, SESSION_ID_SIZE);
+        offers[offer_count++].index = p->index;
+    }
+    return has_copy;
+}
+
+/* As if takeover_check_has_pending() needed both of its conditions. */
+void __real_live_session_take(struct live_session *l, const Live__Session *m);
+void __wrap_live_session_take(struct live_session *l, const Live__Session *m);
+void __wrap_live_session_take(struct live_session *l, const Live__Session *m)
+{
+    __real_live_session_take(l, m);
+    if (alive == SERVICE_MUTANT_LOCAL_COUNT && l->epoch)
+        l->local_n = 0;
+}
+
 int __real_read_node_level(const struct statedb_view *view, uint32_t *ret_level);
 int __wrap_read_node_level(const struct statedb_view *view, uint32_t *ret_level);
 int __wrap_read_node_level(const struct statedb_view *view, uint32_t *ret_level)
 {
     const int rc = __real_read_node_level(view, ret_level);
-    if (rc == 0 && is_upgrading && *ret_level > 1)
-        *ret_level = 1;
+    if (rc == 0 && *ret_level > level_max)
+        *ret_level = level_max;
     return rc;
+}
+
+bool __wrap_read_node_has_level(const struct statedb_view *view, uint32_t level);
+bool __wrap_read_node_has_level(const struct statedb_view *view, uint32_t level)
+{
+    uint32_t lowest = 0;
+    return __wrap_read_node_level(view, &lowest) == 0 && lowest >= level;
 }
 
 /* NOLINTEND(readability-identifier-naming,bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp)

@@ -29,6 +29,11 @@ enum service_mutant {
     SERVICE_MUTANT_SHORT_COPY,
     SERVICE_MUTANT_SURE_REFUSAL,
     SERVICE_MUTANT_FAST_LOG,
+    SERVICE_MUTANT_SAME_ID,
+    SERVICE_MUTANT_SAME_NUMBER,
+    SERVICE_MUTANT_LATE_COPY,
+    SERVICE_MUTANT_SECOND_OFFER,
+    SERVICE_MUTANT_LOCAL_COUNT,
 };
 
 /* Indexed by enum service_mutant; ends with a NULL name. */
@@ -41,5 +46,5 @@ bool service_mutant_is(enum service_mutant which);
 bool service_mutant_silences(uint64_t from, struct span message);
 /* Every fourth run stays at command level 1, like a cluster that is being upgraded. Some
  * mutants are mostly masked at level 2, by reserved send marks and mirrored safe counts, so all
- * their runs stay at level 1 too. */
-void service_mutant_choose_level(uint64_t seed);
+ * their runs stay at level 1 too. Returns the run's level. */
+uint32_t service_mutant_choose_level(uint64_t seed);

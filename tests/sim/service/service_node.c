@@ -6,14 +6,20 @@
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "node/im/im_lifecycle.h"
+#include "node/im/spool/spool.h"
+#include "node/im/spool/spool_backlog.h"
 #include "node/im/sync/im_peer.h"
+#include "replication/read/read.h"
 #include "replication/replicator.h"
 #include "tests/sim/service/service_core.h"
 #include "tests/sim/service/service_mutant.h"
+#include "tests/sim/sim_rocksdb.h"
 
 enum {
     MAILBOX_MAX = 65536,
     LOOK_US = 100 * SIM_CLOCK_MS,
+    QUORUM_WAIT_US = 4000 * SIM_CLOCK_MS,
+    SYNC_MAX_US = 300,
     AGE_MAX_MS = 100000,
     INBOX_SMALL = 5,
 };
@@ -169,15 +175,27 @@ static void node_connect_mesh(void *arg)
     service_cluster_set_live(&n->cluster, &live);
 }
 
-/* Starts the IM core once the replica is ready, as presence_node.c does. */
+/* The node's epoch in its own state; 0 if it was never up. */
+static uint64_t node_stored_epoch(const struct service_node *n)
+{
+    READ_OWNED Store__NodeRow *row = NULL;
+    (void)read_node(replica_view(n->replica), n->service->ids[n->number], &row);
+    return row ? row->epoch : 0;
+}
+
+/* Starts the IM core, as worker_set.c does. */
 static void node_open_im(struct service_node *n)
 {
-    const struct replicator_shared *shared = sim_node_shared(n->node);
+    const uint64_t epoch = atomic_cell_get(&sim_node_shared(n->node)->epoch);
+    n->spool = service_disk_open_spool(&n->disk, n->replica);
+    service_loop_set_age(spool_loop(n->spool), n->age_ms);
     const struct im_config config = {.replica = n->replica,
+                                     .spool = n->spool,
                                      .domain = SERVICE_DOMAIN,
                                      .checks_invariants = true,
-                                     .node_id = n->number + 1,
-                                     .node_epoch = atomic_cell_get(&shared->epoch),
+                                     .node_id = n->service->ids[n->number],
+                                     .node_epoch = epoch ? epoch : node_stored_epoch(n) + 1,
+                                     .is_epoch_assumed = epoch == 0,
                                      .loops = n->loops,
                                      .worker_count = SERVICE_WORKERS,
                                      .load_settings = node_settings,
@@ -190,8 +208,23 @@ static void node_open_im(struct service_node *n)
         struct opening opening = {n, i};
         service_loop_call(n->loops[i], node_open_worker, &opening);
     }
+    spool_replay(n->spool, spool_backlog_post, n->im);
     service_loop_call(cluster_loop_of(n), node_connect_mesh, n);
-    SERVICE_TRACE(n->service, "n%zu serves, epoch %" PRIu64, n->number + 1, config.node_epoch);
+    SERVICE_TRACE(n->service, "n%zu serves, epoch %" PRIu64 "%s", n->number + 1,
+                  config.node_epoch, epoch ? "" : ", without a quorum");
+}
+
+/* Whether the replica is ready, or has waited long enough for a quorum, as in presence_node.c.
+ */
+static bool node_may_serve(const struct service_node *n)
+{
+    const struct service *s = n->service;
+    const struct replicator_shared *shared = sim_node_shared(n->node);
+    if (!service_setup_is_done(s) || replica_applied(n->replica) < s->setup_index)
+        return false;
+    return atomic_cell_get(&shared->is_ready) ||
+           (atomic_cell_get(&shared->leader_id) == 0 &&
+            s->clock.now_us >= n->started_us + QUORUM_WAIT_US && node_stored_epoch(n) > 0);
 }
 
 static void look_happens(struct sim_clock_event *event, void *arg)
@@ -201,9 +234,7 @@ static void look_happens(struct sim_clock_event *event, void *arg)
     sim_clock_set(&s->clock, event, s->clock.now_us + LOOK_US);
     if (s->clock.now_us < n->paused_until_us)
         return;
-    if (!n->im && service_setup_is_done(s) &&
-        atomic_cell_get(&sim_node_shared(n->node)->is_ready) &&
-        replica_applied(n->replica) >= s->setup_index)
+    if (!n->im && node_may_serve(n))
         node_open_im(n);
 }
 
@@ -213,7 +244,7 @@ void service_node_start(struct service_node *n)
 {
     struct service *s = n->service;
     struct strbuf why = {0};
-    if (n->is_running)
+    if (n->is_running || n->is_excluded)
         return;
     SERVICE_TRACE(s, "n%zu starts", n->number + 1);
     if (sim_node_start(n->node, &why) < 0)
@@ -222,16 +253,17 @@ void service_node_start(struct service_node *n)
     if (!sim_node_is_running(n->node))
         return;
     n->life++;
-    n->replica = service_replica_new(n->node, &s->clock, prng_next(&s->prng),
+    n->started_us = s->clock.now_us;
+    n->replica = service_replica_new(n->node, s->ids[n->number], &s->clock, prng_next(&s->prng),
                                      s->faults & SERVICE_FAULT_HANGS);
-    const uint64_t age_ms = 1000 + service_below(s, AGE_MAX_MS);
+    n->age_ms = 1000 + service_below(s, AGE_MAX_MS);
     for (int i = 0; i <= SERVICE_WORKERS; i++) {
         (void)loop_new("loop", MAILBOX_MAX, &n->loops[i]);
         loop_set_owner(n->loops[i], n);
-        service_loop_set_age(n->loops[i], age_ms);
+        service_loop_set_age(n->loops[i], n->age_ms);
     }
     n->is_running = true;
-    n->cluster = (struct service_cluster){.self = n->number + 1,
+    n->cluster = (struct service_cluster){.self = s->ids[n->number],
                                           .loop = cluster_loop_of(n),
                                           .links = service_links_end(s->links, n->number),
                                           .replica = n->replica,
@@ -260,6 +292,9 @@ static void node_close_cluster(void *arg)
 /* Shuts down a crashed process in isolation, only to free its memory. */
 static void node_shut_down(struct service_node *n)
 {
+    struct loop *loops[SERVICE_WORKERS + 2];
+    memcpy((void *)loops, (void *)n->loops, sizeof(n->loops));
+    loops[SERVICE_WORKERS + 1] = n->spool ? spool_loop(n->spool) : NULL;
     service_loop_call(cluster_loop_of(n), node_close_cluster, n);
     service_replica_close(n->replica);
     n->closed_count = 0;
@@ -268,9 +303,11 @@ static void node_shut_down(struct service_node *n)
         struct opening opening = {n, i};
         service_loop_call(n->loops[i], node_close_worker, &opening);
     }
-    if (n->im && !service_loop_finish(n->loops, SERVICE_WORKERS + 1, &n->is_closed))
+    if (n->im && !service_loop_finish(loops, COUNT_OF(loops), &n->is_closed))
         sim_history_broken(&n->service->history, "the IM core of node %zu does not shut down",
                            n->number + 1);
+    if (n->spool)
+        service_disk_close_spool(&n->disk, STEAL(n->spool));
     for (int i = 0; i <= SERVICE_WORKERS; i++) {
         loop_free(n->loops[i]);
         n->loops[i] = NULL;
@@ -291,6 +328,8 @@ void service_node_crash(struct service_node *n, bool is_power_cut)
     sim_clock_cancel(&s->clock, &n->look);
     service_stream_crash(n);
     service_links_forget(s->links, n->number);
+    if (n->spool)
+        service_disk_crash(&n->disk, is_power_cut);
     node_shut_down(n);
     sim_node_crash(n->node, is_power_cut);
     service_replica_free(n->replica);
@@ -305,6 +344,8 @@ void service_node_pause(struct service_node *n, uint64_t until_us)
     sim_node_pause(n->node, until_us);
     for (int i = 0; i <= SERVICE_WORKERS; i++)
         service_loop_pause(n->loops[i], until_us);
+    if (n->spool)
+        service_loop_pause(spool_loop(n->spool), until_us);
 }
 
 void service_node_hang(struct service_node *n, uint64_t until_us)
@@ -321,12 +362,16 @@ void service_node_install(struct service *s, size_t number)
     const bool is_small = s->faults & SERVICE_FAULT_SMALL_LOGS;
     n->service = s;
     n->number = number;
+    n->disk.clock = &s->clock;
+    n->disk.prng = &s->prng;
+    n->disk.sync_max_us = SYNC_MAX_US;
+    n->disk.hung_until_us = 0;
     n->look = (struct sim_clock_event){.happens = look_happens, .arg = n};
     (void)snprintf(n->dir, sizeof(n->dir), "%s/m%zu", s->config->dir, number + 1);
     const struct sim_node_config config = {.dir = n->dir,
                                            .number = number,
                                            .ids = s->ids,
-                                           .is_founder = number == 0,
+                                           .is_founder = s->ids[number] == 1,
                                            .clock = &s->clock,
                                            .net = &s->net,
                                            .prng = &s->prng,
@@ -343,12 +388,26 @@ void service_node_install(struct service *s, size_t number)
     service_node_start(n);
 }
 
+void service_node_replace(struct service_node *n, uint64_t id)
+{
+    struct service *s = n->service;
+    SERVICE_TRACE(s, "n%zu joins again with the ID %" PRIu64, n->number + 1, id);
+    service_links_break(s->links, n->number);
+    sim_net_forget_node(&s->net, n->number);
+    sim_node_free(n->node);
+    sim_rocksdb_wipe(n->dir);
+    s->ids[n->number] = id;
+    n->is_excluded = false;
+    service_node_install(s, n->number);
+}
+
 void service_node_done(struct service_node *n)
 {
     if (!n->node)
         return;
     service_node_crash(n, false);
     sim_node_free(n->node);
+    service_disk_done(&n->disk);
 }
 
 size_t service_node_leader(const struct service *s)

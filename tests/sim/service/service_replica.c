@@ -48,6 +48,7 @@ struct inquiry {
 
 struct replica {
     struct sim_node *node;
+    uint64_t node_id;
     struct sim_clock *clock;
     struct prng prng;
     struct commit_watch listeners;
@@ -238,7 +239,9 @@ void replica_status(struct replica *r, struct replica_status *ret_status)
     *ret_status = (struct replica_status){.is_leader = atomic_cell_get(&s->is_leader),
                                           .is_ready = atomic_cell_get(&s->is_ready),
                                           .is_failed = atomic_cell_get(&s->is_failed),
-                                          .node_id = sim_node_number(r->node) + 1,
+                                          .is_in_pair = atomic_cell_get(&s->is_in_pair),
+                                          .is_needed = atomic_cell_get(&s->is_needed),
+                                          .node_id = r->node_id,
                                           .epoch = atomic_cell_get(&s->epoch),
                                           .leader_id = atomic_cell_get(&s->leader_id),
                                           .term = atomic_cell_get(&s->term),
@@ -294,11 +297,12 @@ void service_replica_applied(struct replica *r, uint64_t index)
 
 /* ---- Lifecycle --------------------------------------------------------------------------- */
 
-struct replica *service_replica_new(struct sim_node *node, struct sim_clock *clock,
-                                    uint64_t seed, bool may_hang)
+struct replica *service_replica_new(struct sim_node *node, uint64_t node_id,
+                                    struct sim_clock *clock, uint64_t seed, bool may_hang)
 {
     struct replica *r = mem_zeroed(1, sizeof(*r));
     r->node = node;
+    r->node_id = node_id;
     r->clock = clock;
     r->may_hang = may_hang;
     r->hop = (struct sim_clock_event){.happens = hop_happens, .arg = r};

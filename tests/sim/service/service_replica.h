@@ -13,8 +13,8 @@
 #include "tests/sim/sim_node.h"
 
 /* may_hang: the replication thread is sometimes slow to read its mailbox. */
-struct replica *service_replica_new(struct sim_node *node, struct sim_clock *clock,
-                                    uint64_t seed, bool may_hang);
+struct replica *service_replica_new(struct sim_node *node, uint64_t node_id,
+                                    struct sim_clock *clock, uint64_t seed, bool may_hang);
 /* Call when no listener is left. */
 void service_replica_free(struct replica *r);
 

@@ -94,37 +94,46 @@ static void setup_do(struct replicator *r, const struct voter_plan_step *step)
 static void plan_happens(struct sim_clock_event *event, void *arg)
 {
     struct service *s = arg;
+    const size_t leader = service_node_leader(s);
+    sim_clock_set(&s->clock, event, s->clock.now_us + PLAN_US);
+    if (leader == s->node_count || s->clock.now_us < s->nodes[leader].paused_until_us)
+        return;
     struct voter_plan_node table[SERVICE_NODES_MAX];
-    struct replicator *r = sim_node_replicator(s->nodes[0].node);
+    struct replicator *r = sim_node_replicator(s->nodes[leader].node);
     const struct membership members = *replicator_membership(r);
     struct replica_group group;
-    size_t voters = 0;
     replicator_look(r, &group);
-    for (size_t i = 0; i < s->node_count; i++)
-        table[i] = (struct voter_plan_node){.id = s->ids[i], .group = "", .is_alive = true};
-    for (size_t i = 0; i < group.member_count; i++) {
-        table[group.members[i].id - 1].is_caught_up = group.members[i].is_caught_up;
-        voters += group.members[i].role == MEMBERSHIP_VOTER;
+    for (size_t i = 0; i < s->node_count; i++) {
+        const struct replica_member *member = replica_group_member(&group, s->ids[i]);
+        table[i] = (struct voter_plan_node){.id = s->ids[i],
+                                            .group = "",
+                                            .is_alive = s->nodes[i].is_running,
+                                            .is_removed = s->nodes[i].is_excluded,
+                                            .is_caught_up = member && member->is_caught_up};
     }
-    if (voters == s->node_count) {
-        setup_commands(s);
+    if (membership_voter_count(&members) == s->node_count) {
+        sim_clock_cancel(&s->clock, event);
+        if (s->setup_count == 0)
+            setup_commands(s);
         return;
     }
-    sim_clock_set(&s->clock, event, s->clock.now_us + PLAN_US);
-    if (!group.is_leader)
-        return;
     const struct voter_plan plan = {.nodes = table,
                                     .node_count = s->node_count,
                                     .members = &members,
-                                    .leader = 1,
+                                    .leader = s->ids[leader],
                                     .is_changing = group.is_changing,
                                     .now_ms = s->clock.now_us / SIM_CLOCK_MS};
     const struct voter_plan_step step = voter_plan_next(&plan);
     setup_do(r, &step);
 }
 
+void service_setup_add_voters(struct service *s)
+{
+    sim_clock_set(&s->clock, &s->plan, s->clock.now_us + PLAN_US);
+}
+
 void service_setup_begin(struct service *s)
 {
     s->plan = (struct sim_clock_event){.happens = plan_happens, .arg = s};
-    sim_clock_set(&s->clock, &s->plan, PLAN_US);
+    service_setup_add_voters(s);
 }

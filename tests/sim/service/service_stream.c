@@ -10,6 +10,7 @@
 #include "base/util/list.h"
 #include "base/util/mem.h"
 #include "node/im/core/frontend.h"
+#include "node/im/core/im_worker.h"
 #include "node/im/core/session_state.h"
 #include "tests/sim/service/service_core.h"
 #include "tests/sim/service/service_mutant.h"
@@ -34,6 +35,9 @@ struct service_stream {
     struct session *session;
     struct session_request *request;
     bool is_over;
+    char resume_id[SESSION_ID_SIZE]; /* of the last request to resume */
+    uint32_t resume_h;
+    bool is_resume_refused; /* a bind then abandons that session, as in xmpp_session.c */
 };
 
 /* A stream event in flight: on the wire and then, if it goes to the node, in the worker's
@@ -129,9 +133,15 @@ static void service_stream_describe(void *arg, struct frontend_description *abou
 static void front_packet(void *arg, const struct packet *p, enum packet_wrap wrap,
                          bool is_delayed, struct strbuf *out)
 {
-    (void)arg;
-    strbuf_printf(out, "%c %.*s @%" PRIu64 "%s", "MSR"[wrap], SPAN_ARG(p->body), p -> index,
-                  is_delayed ? " late" : "");
+    const struct service_stream *s = arg;
+    if (p->refusal)
+        strbuf_printf(out, "E %zu %s", service_log_find_returned(s->device->service, p->index),
+                      p->refusal);
+    else
+        strbuf_printf(out, "%c %.*s @%" PRIu64 "%s", "MSR"[wrap], SPAN_ARG(p->body), p -> index,
+                      p -> spool_sequence ? " spooled"
+                           : is_delayed   ? " late"
+                                          : "");
 }
 
 static void front_presence(void *arg, const struct presence *p, struct strbuf *out)
@@ -166,7 +176,11 @@ static void front_bounce(void *arg, const struct packet *p, const char *reason,
 
 static void service_stream_write(void *arg, uint64_t seq, struct span wire)
 {
-    send_down(arg, SERVICE_DOWN_STANZA, seq, 0, wire);
+    const struct service_stream *s = arg;
+    const struct session *session = s->session;
+    const bool is_degraded =
+        session && (session->worker->degraded.is_on || !session->live.epoch);
+    send_down(arg, SERVICE_DOWN_STANZA, seq, is_degraded, wire);
 }
 
 static void service_stream_request_ack(void *arg)
@@ -176,7 +190,9 @@ static void service_stream_request_ack(void *arg)
 
 static void service_stream_safe_moved(void *arg, uint64_t safe)
 {
-    send_down(arg, SERVICE_DOWN_ACK, safe, 0, SPAN(""));
+    const struct service_stream *s = arg;
+    const bool is_local = s->session && s->session->safe_local > session_info_known(s->session);
+    send_down(arg, SERVICE_DOWN_ACK, safe, is_local, SPAN(""));
 }
 
 static void service_stream_window(void *arg, bool is_open)
@@ -226,7 +242,7 @@ static void node_resumed(void *arg, enum session_resumed outcome, struct session
     struct service_stream *s = arg;
     s->request = NULL;
     s->session = outcome == SESSION_RESUMED ? session : NULL;
-    s->is_over = !s->session;
+    s->is_resume_refused = outcome == SESSION_RESUME_BUSY;
     if (s->session)
         send_down(s, SERVICE_DOWN_RESUMED, h, session->live.presence_n & UINT32_MAX, SPAN(""));
     else
@@ -236,9 +252,11 @@ static void node_resumed(void *arg, enum session_resumed outcome, struct session
 static void service_stream_send(struct service_stream *s, size_t number)
 {
     const struct service *life = s->device->service;
-    const struct service_message *m = &life->messages[number];
-    char id[24], to[SERVICE_ADDRESS_SIZE];
-    (void)snprintf(id, sizeof(id), "%zu", number);
+    struct service_message *m = &life->messages[number];
+    service_judge_tried(m, s, session_epoch(s->session) == 0);
+    char id[24], text[24], to[SERVICE_ADDRESS_SIZE];
+    (void)snprintf(id, sizeof(id), "%" PRIu64, m->id);
+    (void)snprintf(text, sizeof(text), "%zu", number);
     if (m->to_device >= 0)
         (void)snprintf(to, sizeof(to), "%s", life->devices[m->to_device].address);
     else
@@ -258,7 +276,7 @@ static void service_stream_send(struct service_stream *s, size_t number)
                                   .from = session_info_address(s->session),
                                   .to = span_text(to),
                                   .id = span_text(id),
-                                  .body = span_text(id)};
+                                  .body = span_text(text)};
     struct packet *p = packet_new(&fields);
     const uint64_t n = session_count(s->session);
     session_send(s->session, n, p);
@@ -321,6 +339,26 @@ static void node_served(struct service_stream *s, const struct stream_event *w)
         session_request_ack(s->session);
 }
 
+static void node_bind(struct service_stream *s, struct im_worker *worker)
+{
+    const struct session_options options = {
+        .user = user_of(s->device),
+        .resource = span_text(s->device->resource),
+        .abandoned_id =
+            s->is_resume_refused ? span_of(s->resume_id, SESSION_ID_SIZE) : SPAN_NONE,
+        .abandoned_h = s->resume_h};
+    session_bind(worker, &options, &frontend, s, node_bound, &s->request);
+}
+
+static void node_resume(struct service_stream *s, struct im_worker *worker,
+                        const struct stream_event *w)
+{
+    memcpy(s->resume_id, w->text, SESSION_ID_SIZE);
+    s->resume_h = (uint32_t)w->number;
+    session_resume(worker, user_of(s->device), span_of(s->resume_id, SESSION_ID_SIZE),
+                   s->resume_h, &frontend, s, node_resumed, &s->request);
+}
+
 static void node_received(struct message *m, void *owner)
 {
     struct stream_event *w = CONTAINER_OF(m, struct stream_event, message);
@@ -332,13 +370,9 @@ static void node_received(struct message *m, void *owner)
     else if (w->kind == SERVICE_UP_LOST)
         node_lost(s);
     else if (w->kind == SERVICE_UP_BIND)
-        session_bind(worker,
-                     &(struct session_options){.user = user_of(s->device),
-                                               .resource = span_text(s->device->resource)},
-                     &frontend, s, node_bound, &s->request);
+        node_bind(s, worker);
     else if (w->kind == SERVICE_UP_RESUME)
-        session_resume(worker, user_of(s->device), span_of(w->text, w->size),
-                       (uint32_t)w->number, &frontend, s, node_resumed, &s->request);
+        node_resume(s, worker, w);
     else
         node_served(s, w);
     free(w);
@@ -379,6 +413,11 @@ void service_stream_leave(struct service_stream *s)
     const bool is_requested = s->device->state == SERVICE_ASKING;
     s->is_left = true;
     stream_event_send(s, &w, is_requested ? 0 : service_below(s->device->service, NOTICE_US));
+}
+
+uint64_t service_stream_process(const struct service_stream *s)
+{
+    return s->life * SERVICE_NODES_MAX + s->node->number;
 }
 
 size_t service_stream_node(const struct service_stream *s)
