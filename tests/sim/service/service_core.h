@@ -84,10 +84,11 @@ struct service_message {
     int to_device;                 /* -1: the bare JID */
     uint64_t id;                   /* the stanza's ID; its text is the message's number */
     bool is_acknowledged, is_refused;
-    uint64_t returned_index; /* of the log entry that last returned it to its sender, or 0 */
-    bool is_given_up;        /* not resent after a resumption, so it need not arrive */
-    size_t about;            /* of a receipt: the message that it confirms */
-    bool may_repeat;         /* resent without knowing whether it had arrived */
+    uint64_t returned[4]; /* the log entries that returned it to its sender */
+    size_t returned_count;
+    bool is_given_up; /* not resent after a resumption, so it need not arrive */
+    size_t about;     /* of a receipt: the message that it confirms */
+    bool may_repeat;  /* resent without knowing whether it had arrived */
     uint64_t sent_us;
     uint64_t sent_session; /* the sender's session counter then */
     uint64_t sent_moves;   /* the sender's stream counter then */

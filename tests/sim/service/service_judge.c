@@ -151,7 +151,7 @@ static void judge_message(struct service_device *d, size_t number, bool is_early
     }
     struct service_arrival *first = &m->arrivals[d->number];
     /* The store keeps no record of a refused message, so a second try is a new message. */
-    m->may_repeat |= m->returned_index && m->try_count > 1;
+    m->may_repeat |= m->returned_count && m->try_count > 1;
     const bool is_strict = m->kind == SERVICE_MESSAGE && !m->may_repeat &&
                            !(m->got[d->number] && judge_may_be_unknown(d, first, is_degraded));
     if (!m->got[d->number]) {

@@ -37,7 +37,7 @@ static void log_message(struct service *s, uint64_t index, const Store__MessageP
     m->was_delivered |= spooled->is_delivered != 0;
     m->try_count += spooled->was_proposed != 0;
     if (result->outcome == STORE__RESULT__OUTCOME__REFUSED)
-        m->returned_index = index;
+        m->returned[m->returned_count++ % COUNT_OF(m->returned)] = index;
 }
 
 void service_log_applied(uint64_t index, const Store__Command *command,
@@ -63,7 +63,8 @@ void service_log_applied(uint64_t index, const Store__Command *command,
 size_t service_log_find_returned(const struct service *s, uint64_t index)
 {
     for (size_t i = 1; i <= s->message_count; i++)
-        if (s->messages[i].returned_index == index)
-            return i;
+        for (size_t k = 0; index && k < COUNT_OF(s->messages[i].returned); k++)
+            if (s->messages[i].returned[k] == index)
+                return i;
     return 0;
 }
