@@ -98,12 +98,15 @@ bool abandoned_session_defers(struct session *s, uint64_t index)
     return true;
 }
 
-static bool abandoned_has_received(const struct user *u, const Store__SessionRow *ended,
+static bool abandoned_has_received(const struct session *s, const Store__SessionRow *ended,
                                    const struct packet *p)
 {
     const struct span id = span_of(ended->session_id.data, ended->session_id.len);
-    /* A session gets a message from before its claim only through the inbox. */
-    const bool was_due = !p->is_delivered || p->index > ended->bind_index;
+    const struct user *u = s->user;
+    /* A session gets a message from before its claim only through the inbox, and not at all if
+     * that claim was committed after its client had left. */
+    const bool was_due = p->index > ended->bind_index ||
+                         (!p->is_delivered && ended->claimed_us <= s->live.bound_us);
     return ((was_due && p->index <= ended->position) || packet_was_early(p, id)) &&
            read_inbox_has(im_view(u->worker->im), user_name(u), p->index) == 0;
 }
@@ -120,7 +123,7 @@ static void abandoned_deliver(struct session *s, const Store__SessionRow *ended)
             read_message(im_view(s->worker->im), indexes[i], &row) < 1)
             continue;
         struct packet *p = packet_of_row(row, indexes[i]);
-        if (!ended || !abandoned_has_received(s->user, ended, p))
+        if (!ended || !abandoned_has_received(s, ended, p))
             delivery_stored_to(s, p);
         packet_unref(p);
     }

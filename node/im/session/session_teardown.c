@@ -336,8 +336,9 @@ void session_teardown_detach(struct session *s)
     im_worker_count(s->worker, IM_GAUGE_DETACHED, 1);
     outbound_queue_freeze(&s->outbound);
     /* No node can resume a provisional session. It stays only while its client's h could still
-     * confirm a message. */
-    const bool is_useless = s->live.epoch == 0 && !session_teardown_has_unconfirmed(s);
+     * confirm a message, or its next session must learn which early copies the client has. */
+    const bool is_useless = s->live.epoch == 0 && !session_teardown_has_unconfirmed(s) &&
+                            hashmap_count(&s->early.copies) == 0;
     if (!s->is_resumable || !s->outbound.has_acks || is_useless || s->will_end) {
         session_teardown_end(s, SESSION_END_EXPIRED);
         return;
