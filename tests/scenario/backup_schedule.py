@@ -230,7 +230,8 @@ def many_small_uploads():
     for number, paths in enumerate(places):
         for path in (paths[number % 3], paths[number % 3 - 1]):
             path.parent.mkdir(parents=True, exist_ok=True)
-            shutil.copy(sample, path)
+            # A node would set aside a file that is half written, as damaged.
+            pathlib.Path(shutil.copy(sample, path.parents[2] / "sample")).rename(path)
 
     def expire(some):
         for paths in some:
