@@ -88,7 +88,7 @@ struct packet *packet_of_row(const Store__MessageRow *row, uint64_t index)
         .index = index,
         .stamp_us = row->sent_us ? row->sent_us : row->stamp_us,
         .is_late = row->sent_us > 0,
-        .is_delivered = row->is_delivered,
+        .is_delivered = row->is_delivered && row->n_early > 0, /* a restored one names none */
         .refusal = row->refusal[0] ? packet_refusal(row->refusal) : NULL,
         .n = row->session_id.len == PACKET_SENDER_SIZE ? row->n : 0,
         .early = early.size ? strbuf_span(&early) : SPAN_NONE,

@@ -3,6 +3,7 @@
 
 #include "replication/apply/compliance/apply_holds.h"
 #include "replication/apply/compliance/apply_kept_file.h"
+#include "replication/raft/level.h"
 #include "replication/read/read_backup.h"
 #include "replication/read/read_compliance.h"
 #include "replication/read/read_history.h"
@@ -98,7 +99,9 @@ static bool backup_put_message(struct apply *a, Store__RestoredMessage m)
         is_added |= backup_put_side(a, &m, m.sides[i]);
     if (!is_added)
         return false;
-    row.is_delivered = true; /* keeps it out of the change feed */
+    row.is_delivered = true; /* without early copies, that keeps it out of the change feed */
+    if (apply_has_level(a, LEVEL_SPOOLED_RECIPIENTS))
+        row.n_early = 0;
     keyspace_number(&a->key, a->group, m.index);
     if (!stored)
         apply_put(a, KEYSPACE_MESSAGES, &row.base);
