@@ -2,6 +2,7 @@
 /* The counts and pushes with which a session continues on another node. */
 #include "node/im/core/im_worker.h"
 #include "node/im/core/user.h"
+#include "node/im/session/takeover_check.h"
 #include "replication/read/read_feed.h"
 #include "tests/support/imcluster.h"
 
@@ -144,6 +145,30 @@ static void no_roster_change_is_missed_after_a_trim(void **state)
     assert_int_equal(t->b2.resumed, SESSION_RESUME_FAILED);
 }
 
+static void stanzas_acknowledged_without_a_quorum_are_pending(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *name;
+        uint64_t epoch, local_n, stored, mirrored;
+        bool has_pending;
+    } cases[] = {
+        {"a provisional session", 0, 0, 0, 0, true},
+        {"nothing was acknowledged without a quorum", 1, 0, 0, 0, false},
+        {"more than the log and the mirror have", 1, 5, 4, 4, true},
+        {"the log has them", 1, 5, 5, 0, false},
+        {"the mirror has them", 1, 5, 0, 5, false},
+    };
+    for (size_t i = 0; i < COUNT_OF(cases); i++) {
+        Store__SessionRow row = STORE__SESSION_ROW__INIT;
+        const struct live_session mirror = {
+            .epoch = cases[i].epoch, .local_n = cases[i].local_n, .safe = cases[i].mirrored};
+        row.safe = cases[i].stored;
+        if (takeover_check_has_pending(&row, &mirror) != cases[i].has_pending)
+            fail_msg("%s", cases[i].name);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -161,6 +186,7 @@ int main(void)
                                         imcluster_teardown),
         cmocka_unit_test_setup_teardown(no_roster_change_is_missed_after_a_trim,
                                         imcluster_setup, imcluster_teardown),
+        cmocka_unit_test(stanzas_acknowledged_without_a_quorum_are_pending),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
