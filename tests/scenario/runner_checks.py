@@ -66,6 +66,11 @@ REPEATS = {
     "one time-out": (TIME_OUT, "pass", ("flaky", "passed"), 2),
     "two time-outs": ("cases.wait_ready('leader', bool, 0)", "pass", ("failed", "passed"), 2),
     "a failure in the second run": (TIME_OUT, "cases.expect(is_first)", ("failed", "failed"), 2),
+    "a skip in the second run": (
+        f"{TIME_OUT}; raise cases.Skip('no server')", "pass", ("failed", "passed"), 2),
+    "a crash after the last case": (
+        TIME_OUT, "import atexit, os; atexit.register(os.kill, os.getpid(), signal.SIGKILL)",
+        ("failed", "passed"), 1),
     "a lost message": ("cases.wait_for('message', bool, 0)", "pass", ("failed", "passed"), 1),
     "a silent socket": ("raise TimeoutError", "pass", ("failed", "passed"), 1),
     "a wrong answer too": (TIME_OUT, "cases.expect(not is_first)", ("failed", "failed"), 1),
@@ -134,6 +139,14 @@ node.begin_stop = lambda: node.process.send_signal(signal.SIGABRT)"""
 def a_script_that_ends_early_fails():
     results = run_script({"first": "pass", "leaves": "sys.exit(0)", "last": "pass"})
     expect([result.state for result in results.values()] == ["passed", "failed"], results)
+
+
+@case
+def a_case_whose_body_does_not_run_fails():
+    """A decorator can hide that a case is a coroutine function."""
+    results = run_script({"wrapped": "async def body(): cases.expect(False)\nreturn body()",
+                          "generator": "yield"})
+    expect(results["wrapped"].state == results["generator"].state == "failed", results)
 
 
 @case
@@ -296,6 +309,19 @@ def a_release_continues_with_what_has_not_passed():
         expect(progress("one").results(good) == passed and not progress("one").has(bad))
         expect(progress("two", keeps_other_trees=True).has(good))
         expect(not progress("two").has(good), "another commit's result counts for a release")
+
+
+@case
+def a_new_file_makes_another_tree():
+    with tempfile.TemporaryDirectory() as folder:
+        git = ["git", "-C", folder, "-c", "user.name=a", "-c", "user.email=a@example.org"]
+        subprocess.run([*git, "init", "-q"], check=True)
+        subprocess.run([*git, "commit", "-q", "--allow-empty", "-m", "a"], check=True)
+        names = {run_ci.tree_name(Path(folder))}
+        for text in ("one", "two"):
+            Path(folder, "new.c").write_text(text)
+            names.add(run_ci.tree_name(Path(folder)))
+    expect(len(names) == 3, names)
 
 
 if __name__ == "__main__":

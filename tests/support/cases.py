@@ -92,10 +92,11 @@ def run_case(one):
     with contextlib.ExitStack() as stack:
         for check in after_each:
             stack.callback(check)
-        if inspect.iscoroutinefunction(one):
-            asyncio.get_event_loop().run_until_complete(one())
-        else:
-            one()
+        result = one()
+        if inspect.iscoroutine(result):
+            asyncio.get_event_loop().run_until_complete(result)
+        expect(not inspect.isgenerator(result) and not inspect.isasyncgen(result),
+               "a case must not be a generator")
 
 
 def main(done=None):

@@ -55,10 +55,14 @@ class Progress:
             write_junit(results, self.path(job))
 
 
-def tree_name() -> str:
-    """The commit, and a hash of the changes that are not committed."""
-    commit = subprocess.check_output(["git", "rev-parse", "--short", "HEAD"], cwd=ROOT, text=True)
-    changes = subprocess.check_output(["git", "diff", "HEAD"], cwd=ROOT)
+def tree_name(root: Path = ROOT) -> str:
+    """The commit, and a hash of the changes and new files that are not committed."""
+    commit = subprocess.check_output(["git", "rev-parse", "--short", "HEAD"], cwd=root, text=True)
+    changes = subprocess.check_output(["git", "diff", "HEAD"], cwd=root)
+    new = subprocess.check_output(["git", "ls-files", "-z", "--others", "--exclude-standard"],
+                                  cwd=root, text=True)
+    changes += b"".join(name.encode() + (root / name).read_bytes()
+                        for name in new.split("\0") if (root / name).is_file())
     return commit.strip() + (f"+{hashlib.sha256(changes).hexdigest()[:8]}" if changes else "")
 
 

@@ -204,7 +204,7 @@ def tap(part, script, cases, limit_s, arguments, again, omitted=None, env=None):
             yield Result(f"{part}.{name}", state, why, log, f"{again} {name}",
                          Time(seconds, seconds * load), is_timeout=bool(found.group(4)))
     plan = re.search(r"(?m)^1\.\.(\d+)$", text)
-    if not seen or (code != 0 and not failed) or (plan and int(plan[1]) != count):
+    if not seen or code not in (0, min(failed, 1)) or (plan and int(plan[1]) != count):
         yield Result(f"{part}.{script.stem}", "failed", f"ended with {code} after {count} cases",
                      log, f"{again} {script.stem}", is_timeout=code == OVER_LIMIT)
     else:

@@ -65,8 +65,9 @@ def repeat(job: Job, first: list[Result]) -> list[Result]:
     log = timeouts[0].log.replace(timeouts[0].log.with_suffix(".first.log"))
     print(f"  {job.name} timed out, and runs again alone", flush=True)
     second = run_script(job)
-    state = "failed" if has_failed(second) else "flaky"
     names = {result.name for result in timeouts}
+    is_skipped = any(r.state == "skipped" and r.name in names for r in second)
+    state = "failed" if has_failed(second) or is_skipped else "flaky"
     return ([r for r in second if r.state == "failed" or r.name not in names]
             + [dataclasses.replace(result, state=state, log=log) for result in timeouts
                if not any(r.name == result.name and r.state == "failed" for r in second)])
