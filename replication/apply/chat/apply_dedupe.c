@@ -7,6 +7,7 @@
 #include "replication/apply/applier.h"
 #include "replication/apply/apply.h"
 #include "replication/apply/chat/apply_session.h"
+#include "replication/apply/user/apply_address.h"
 #include "replication/log/crc32c.h"
 #include "replication/raft/level.h"
 #include "replication/read/read_spool.h"
@@ -114,10 +115,13 @@ static Store__DedupeRow *dedupe_of_other(struct apply *a, const Store__SessionRo
     const struct span user = span_text(session->user);
     if (!dedupe_has_failed_recently(a, user))
         return NULL;
-    Store__DedupeRow *row =
-        dedupe_former(a, user, c->to, dedupe_identity(a, c->origin_id, c->body));
-    if (!row && apply_has_level(a, LEVEL_COPY_CONTENT))
-        row = dedupe_former_by_id(a, user, c);
+    const struct span identity = dedupe_identity(a, c->origin_id, c->body);
+    Store__DedupeRow *row = dedupe_former(a, user, c->to, identity);
+    if (!row && apply_has_level(a, LEVEL_COPY_CONTENT)) {
+        const char *to = apply_address_forward(a, c->to); /* after a rename */
+        row = to == c->to ? NULL : dedupe_former(a, user, to, identity);
+        row = row ? row : dedupe_former_by_id(a, user, c);
+    }
     return row && !dedupe_is_from(session, row->session_id) ? row : NULL;
 }
 

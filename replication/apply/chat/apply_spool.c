@@ -81,6 +81,27 @@ static uint64_t spooled_resent(struct apply *a, const Store__MessagePut *c,
     return index;
 }
 
+static uint64_t spooled_stored(struct apply *a, const Store__MessagePut *c,
+                               const Store__SessionRow *session)
+{
+    const uint64_t index = spooled_original(a, c, session);
+    return index ? index : spooled_resent(a, c, session);
+}
+
+/* The same, if it was forwarded to the bare JID of a renamed recipient. */
+static uint64_t spooled_forwarded(struct apply *a, const Store__MessagePut *c, const char *to,
+                                  const Store__SessionRow *session)
+{
+    Store__MessagePut put = *c;
+
+    if (!apply_has_level(a, LEVEL_COPY_CONTENT))
+        return 0;
+    put.to = apply_text(a, apply_bare(span_text(to)));
+    if (!apply_has_user(a, span_text(put.to)))
+        put.to = apply_address_forward(a, put.to);
+    return span_is(apply_bare(span_text(c->to)), put.to) ? 0 : spooled_stored(a, &put, session);
+}
+
 /* See read_spool_minute_key(). */
 static void spooled_note_time(struct apply *a, uint64_t accepted_us)
 {
@@ -167,12 +188,12 @@ void apply_spool_put(struct apply *a, const Store__MessagePut *c)
         return;
     }
 
-    uint64_t original = spooled_original(a, c, session);
-    if (original == 0)
-        original = spooled_resent(a, c, session);
-    char *addressed = c->to;
+    const Store__MessagePut *addressed = c; /* as the client would resend it */
     struct spooled_gone gone;
     c = spooled_follow_renames(a, c, &gone);
+    uint64_t original = spooled_stored(a, addressed, session);
+    if (original == 0)
+        original = spooled_forwarded(a, addressed, c->to, session);
     if (original) {
         if (apply_has_level(
                 a, LEVEL_SPOOLED_IDS)) /* its proposal may have waited for the quorum */
@@ -182,13 +203,13 @@ void apply_spool_put(struct apply *a, const Store__MessagePut *c)
         apply_outcome(a, STORE__RESULT__OUTCOME__DUPLICATE);
         return;
     }
-    apply_dedupe_remember_spooled(a, session, c);
+    apply_dedupe_remember_spooled(a, session, addressed);
     enum refusal refusal = gone.recipient ? REFUSAL_NO_SUCH_USER : spooled_refusal(a, &c);
     if (refusal) {
         apply_compliance_message(a, c); /* an early copy may have been delivered */
         apply_refuse(a, refusal);
         Store__MessagePut sent = *c;
-        sent.to = gone.recipient ? addressed : c->to; /* the sender knows no other address */
+        sent.to = gone.recipient ? addressed->to : c->to; /* the sender knows no other one */
         if (!gone.sender)
             apply_message_return(a, &sent, refusal_text(refusal));
         return;
@@ -200,8 +221,11 @@ void apply_spool_put(struct apply *a, const Store__MessagePut *c)
         apply_message_store(a, c);
     a->origin_hash = 0;
     spooled_note_time(a, spooled->accepted_us);
-    if (spooled->may_be_resent && !gone.sender && apply_has_level(a, LEVEL_SPOOLED_IDS))
-        apply_dedupe_remember_resent(a, c);
+    if (spooled->may_be_resent && !gone.sender && apply_has_level(a, LEVEL_SPOOLED_IDS)) {
+        Store__MessagePut resent = *c;
+        resent.to = apply_has_level(a, LEVEL_COPY_CONTENT) ? addressed->to : c->to;
+        apply_dedupe_remember_resent(a, &resent);
+    }
     if (spooled->is_delivered)
         apply_message_delivered(a, apply_bare(span_text(c->to)), a->index);
 }

@@ -491,6 +491,55 @@ static void a_successor_of_the_sender_gets_nothing(void **state)
     store__message_row__free_unpacked(row, NULL);
 }
 
+/* ---- A recipient who is renamed. The client resends to the former address. --------------- */
+
+static void rename_bob(struct store *s)
+{
+    assert_int_equal(store_rename(s, STORE_BOB, "robert@demo.example").outcome, DONE);
+}
+
+static Store__Spooled before_rename(struct store *s)
+{
+    const uint64_t bound = store_bind(s, 'a', STORE_ALICE, "a", true).index;
+    rename_bob(s);
+    return (Store__Spooled){.sequence = 1, .session_epoch = 1, .applied_index = bound};
+}
+
+static void a_copy_follows_the_spool_after_a_rename(void **state)
+{
+    struct store *s = *state;
+    assert_int_equal(put_spooled(s, 'a', STORE_BOB, before_rename(s)).outcome, DONE);
+    assert_int_equal(store_resume(s, 'a', STORE_ALICE, 1, 0).outcome, DONE);
+    assert_int_equal(put_normally(s, 2).outcome, DUPLICATE);
+}
+
+static void the_spool_follows_a_copy_after_a_rename(void **state)
+{
+    struct store *s = *state;
+    const Store__Spooled spooled = before_rename(s);
+    assert_int_equal(store_resume(s, 'a', STORE_ALICE, 1, 0).outcome, DONE);
+    assert_int_equal(put_normally(s, 2).outcome, DONE);
+    assert_int_equal(put_spooled(s, 'a', STORE_BOB, spooled).outcome, DUPLICATE);
+}
+
+static void an_original_follows_a_spooled_copy_after_a_rename(void **state)
+{
+    struct store *s = *state;
+    Store__Spooled resent = before_rename(s);
+    resent.may_be_resent = true;
+    assert_int_equal(put_spooled(s, 'x', STORE_BOB, resent).outcome, DONE);
+    assert_int_equal(put_normally(s, 1).outcome, DUPLICATE);
+}
+
+static void a_forwarded_message_is_resent_after_a_refusal(void **state)
+{
+    struct store *s = *state;
+    (void)before_rename(s);
+    assert_int_equal(put_normally(s, 1).outcome, DONE);
+    assert_int_equal(store_end(s, 'a', 1, 0, true).outcome, DONE);
+    assert_int_equal(resend_in_new_session(s), DUPLICATE);
+}
+
 int main(void)
 {
 #define CASE(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
@@ -521,6 +570,10 @@ int main(void)
         CASE(a_successor_of_the_recipient_gets_nothing),
         CASE(a_successor_of_the_sender_gets_nothing),
         CASE(a_refused_change_is_refused_again_when_it_is_resent),
+        CASE(a_copy_follows_the_spool_after_a_rename),
+        CASE(the_spool_follows_a_copy_after_a_rename),
+        CASE(an_original_follows_a_spooled_copy_after_a_rename),
+        CASE(a_forwarded_message_is_resent_after_a_refusal),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
