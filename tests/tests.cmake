@@ -115,6 +115,7 @@ foreach(test ${unit_tests})
     target_compile_definitions(test_${name} PRIVATE
                                GOLDEN_DIR="${PROJECT_SOURCE_DIR}/tests/unit/golden")
 endforeach()
+target_link_options(test_session_input PRIVATE LINKER:--wrap=replica_propose)
 
 # Without libFuzzer the fuzzers are only an object library, so that the lint sees them.
 if(NOT PRESENCED_FUZZ)

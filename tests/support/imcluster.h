@@ -8,6 +8,7 @@
 #include "cluster/cluster.h"
 #include "cluster/link/link_batch.h"
 #include "node/im/core/live_session.h"
+#include "node/im/sync/feed.h"
 #include "node/im/sync/im_peer.h"
 #include "replication/raft/command.h"
 #include "tests/support/imworld.h"
@@ -189,6 +190,24 @@ static inline void imcluster_remove(struct imcluster *c)
     imworld_remove(&c->nodes[0]);
 }
 
+/* Lets every running worker process all that is committed. */
+static inline void imcluster_follow(struct imcluster *c)
+{
+    for (int i = 0; i < IMCLUSTER_NODES; i++)
+        for (unsigned k = 0; !c->is_dead[i] && k < IMWORLD_WORKERS; k++)
+            feed_follow(im_worker_at(c->nodes[i].im, k), UINT64_MAX);
+}
+
+/* Gives every worker the settings of the first node. */
+static inline void imcluster_share_settings(struct imcluster *c)
+{
+    for (int i = 0; i < IMCLUSTER_NODES; i++) {
+        c->nodes[i].settings = c->nodes[N1].settings;
+        for (unsigned k = 0; k < IMWORLD_WORKERS; k++)
+            feed_load_settings(im_worker_at(c->nodes[i].im, k));
+    }
+}
+
 /* Binds a resource, enables acknowledgements and sends initial presence. */
 static inline void imcluster_sign_in(struct imcluster *c, struct imclient *client, int node,
                                      const char *user, const char *resource)
@@ -200,6 +219,17 @@ static inline void imcluster_sign_in(struct imcluster *c, struct imclient *clien
     session_request_ack(client->session);
     (void)snprintf(own, sizeof(own), "P %s/%s available 0", client->user, resource);
     imclient_await(client, own);
+}
+
+/* Blocks or unblocks a JID, and waits for the result. */
+static inline void imcluster_block(struct imclient *c, const char *address, bool is_blocked)
+{
+    const struct span entry = span_text(address);
+    const struct session_block_change change = {
+        .add = &entry, .add_count = is_blocked, .remove = &entry, .remove_count = !is_blocked};
+    const unsigned before = imclient_times(c, "W block 0");
+    session_block(c->session, session_count(c->session), &change, SPAN("block"), imclient_done);
+    IMWORLD_UNTIL(c->w, imclient_times(c, "W block 0") > before);
 }
 
 /* Node 2 announces to w a session that began while there was no leader, so it is not in the log

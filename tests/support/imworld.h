@@ -322,7 +322,7 @@ static inline void imclient_render_presence(void *arg, const struct presence *p,
     strbuf_printf(out, "P %.*s %s", SPAN_ARG(p->from), kinds[p->kind]);
     if (p->kind == PRESENCE_AVAILABLE)
         strbuf_printf(out, " %d", p->priority);
-    if (p->reason)
+    if (p->kind == PRESENCE_ERROR && p->reason)
         strbuf_printf(out, " %s", p->reason);
 }
 
@@ -445,6 +445,15 @@ static inline void imclient_show(struct imclient *c, enum presence_kind kind, in
         session_subscribe(c->session, n, p);
     else
         session_presence(c->session, n, p);
+    presence_unref(p);
+}
+
+/* Broadcasts available presence with this payload. */
+static inline void imclient_show_payload(struct imclient *c, int priority, const char *payload)
+{
+    struct presence *p = presence_new(&(struct presence){
+        .kind = PRESENCE_AVAILABLE, .priority = priority, .body = span_text(payload)});
+    session_presence(c->session, session_count(c->session), p);
     presence_unref(p);
 }
 

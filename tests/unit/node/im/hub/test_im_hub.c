@@ -4,9 +4,11 @@
 
 #include "base/util/cleanup.h"
 #include "node/im/hub/hub_publish.h"
+#include "node/im/hub/hub_read.h"
 #include "node/im/hub/hub_receiver.h"
 #include "node/im/hub/hub_send.h"
 #include "node/im/hub/watcher.h"
+#include "proto/presence/call_state.h"
 #include "tests/support/imcluster.h"
 
 static struct test *test;
@@ -78,7 +80,7 @@ static void published(void *arg, int rc, struct span etag)
         (void)snprintf(answer.etag, sizeof(answer.etag), "%.*s", SPAN_ARG(etag));
 }
 
-/* Publishes on a node and returns the result. activities < 0: no presence state. */
+/* Publishes on a node and returns the result. activities < 0: the request's state, if any. */
 static int publish(int node, struct publication_request request, int activities)
 {
     const struct presence_state_tuple tuple = {.id = SPAN("t"), .is_open = true};
@@ -86,7 +88,8 @@ static int publish(int node, struct publication_request request, int activities)
         .activities = (uint32_t)activities, .tuples = &tuple, .tuple_count = 1};
     request.user = request.user.size ? request.user : SPAN(ALICE);
     request.source = request.source.size ? request.source : SPAN("source");
-    request.state = activities < 0 ? NULL : presence_state_new(&fields);
+    if (activities >= 0)
+        request.state = presence_state_new(&fields);
     answer.is_done = false;
     hub_publish(hubs[node], &request, published, NULL);
     presence_state_unref(request.state);
@@ -235,6 +238,158 @@ static void a_watcher_requests_a_subscription_and_follows_its_state(void **state
     watcher_stop(&w);
 }
 
+static void note_publication(void *arg, const struct publication_info *info)
+{
+    strbuf_printf(arg, "%.*s:%u:%s ", SPAN_ARG(info->source), (unsigned)info->device,
+                  presence_state_name(info->state));
+}
+
+static void note_listed(void *arg)
+{
+    strbuf_add_byte(arg, '.');
+}
+
+/* Alice's publications on N1, oldest first, as SOURCE:DEVICE:STATE. */
+static void expect_publications(const char *text)
+{
+    CLEANUP(strbuf_done) struct strbuf list = {0};
+    hub_publish_list(hubs[N1], SPAN(ALICE), note_publication, note_listed, &list);
+    UNTIL(list.size && list.data[list.size - 1] == '.');
+    assert_string_equal(list.data, text);
+}
+
+static void publish_as(const char *source, uint64_t device, int activities)
+{
+    const struct publication_request request = {
+        .source = span_text(source), .device = device, .lifetime_s = 60};
+    assert_int_equal(publish(N1, request, activities), 0);
+}
+
+static void set_device(uint64_t device, uint64_t former, enum publication_device_state state)
+{
+    hub_publish_set_device(hubs[N1], SPAN(ALICE),
+                           &(struct publication_device){device, former, state});
+}
+
+static void publications_follow_their_device(void **state)
+{
+    (void)state;
+    publish_as("a", 1, PRESENCE_STATE_AWAY);
+    publish_as("a", 1, PRESENCE_STATE_BUSY);
+    publish_as("b", 1, PRESENCE_STATE_IDLE);
+    publish_as("a", 2, PRESENCE_STATE_CHAT);
+    publish_as("c", 0, PRESENCE_STATE_DND);
+    set_device(1, 0, PUBLICATION_DEVICE_GONE);
+    expect_publications("a:2:chat c:0:dnd .");
+    set_device(1, 0, PUBLICATION_DEVICE_CONNECTED);
+    expect_publications("a:1:away a:1:busy b:1:idle a:2:chat c:0:dnd .");
+    set_device(3, 1, PUBLICATION_DEVICE_CONNECTED);
+    expect_publications("a:3:away a:3:busy b:3:idle a:2:chat c:0:dnd .");
+    set_device(3, 0, PUBLICATION_DEVICE_RESTARTED);
+    set_device(2, 0, PUBLICATION_DEVICE_RESTARTED);
+    expect_publications("a:3:busy b:3:idle a:2:chat c:0:dnd .");
+    publish_as("a", 3, PRESENCE_STATE_AWAY);
+    expect_publications("b:3:idle a:2:chat c:0:dnd a:3:away .");
+}
+
+static int publish_call(const char *source, const char *id, enum presence_dialog_state state)
+{
+    const struct presence_dialog dialog = {.id = span_text(id), .state = state};
+    return publish(N1,
+                   (struct publication_request){.origin = COMPOSITION_PHONE,
+                                                .source = span_text(source),
+                                                .state = call_state_new(&dialog, 1),
+                                                .content = PUBLICATION_DIALOGS_FULL,
+                                                .lifetime_s = 60},
+                   -1);
+}
+
+static void a_dialog_ends_in_the_earlier_publications_of_its_source(void **state)
+{
+    (void)state;
+    assert_int_equal(publish_call("a", "1", PRESENCE_DIALOG_CONFIRMED), 0);
+    assert_int_equal(publish_call("b", "1", PRESENCE_DIALOG_CONFIRMED), 0);
+    assert_int_equal(publish_call("a", "1", PRESENCE_DIALOG_TERMINATED), 0);
+    expect_publications("a:0:available b:0:on-the-phone a:0:available .");
+}
+
+static void only_a_call_of_the_same_source_evicts_a_call(void **state)
+{
+    (void)state;
+    for (char id[] = "a"; id[0] <= 'a' + PUBLICATION_SHARE_MAX; id[0]++)
+        assert_int_equal(publish_call("a", id, PRESENCE_DIALOG_CONFIRMED), 0);
+    assert_int_equal(publish_call("a", "1", PRESENCE_DIALOG_TERMINATED), ERR_TOO_BIG);
+    assert_int_equal(publish_call("b", "1", PRESENCE_DIALOG_CONFIRMED), ERR_TOO_BIG);
+    publish_as("b", 0, 0); /* other sources have a share of their own */
+}
+
+static void change_alice(Store__Verifier *verifier)
+{
+    Store__UserPut put = STORE__USER_PUT__INIT;
+    put.mode = STORE__USER_PUT__MODE__REPLACE;
+    put.user = UNCONST(ALICE);
+    put.verifiers = &verifier;
+    put.n_verifiers = verifier != NULL;
+    put.is_disabled = !verifier;
+    imworld_commit(&test->c.nodes[N1], STORE_COMMAND(USER_PUT, user_put, &put));
+    assert_int_equal(test->c.nodes[N1].outcome, STORE__RESULT__OUTCOME__DONE);
+    imcluster_follow(&test->c);
+}
+
+static void publications_end_with_their_credentials_or_account(void **state)
+{
+    (void)state;
+    Store__Verifier verifier = STORE__VERIFIER__INIT;
+    verifier.kind = STORE__VERIFIER__KIND__SCRAM_SHA_256;
+    verifier.iterations = 10000;
+    verifier.salt = verifier.stored_key = verifier.server_key =
+        (ProtobufCBinaryData){32, (uint8_t[32]){0}};
+    struct publication_request device = {.source = SPAN("device"), .lifetime_s = 60};
+    change_alice(&verifier);
+    READ_OWNED Store__UserRow *row = NULL;
+    assert_int_equal(read_user(im_view(test->c.nodes[N1].im), SPAN(ALICE), &row), 1);
+    device.stamp.credentials_index = row->credentials_index;
+    assert_int_equal(publish(N1, device, PRESENCE_STATE_BUSY), 0);
+    publish_as("calendar", 0, PRESENCE_STATE_AWAY);
+    publication_check_user(im_worker_of(test->c.nodes[N1].im, SPAN(ALICE)), SPAN(ALICE));
+    expect_publications("device:0:busy calendar:0:away .");
+    change_alice(&verifier);
+    expect_publications("calendar:0:away .");
+    change_alice(NULL);
+    expect_publications(".");
+}
+
+static void note_state(void *arg, struct span user, struct presence_state *state)
+{
+    (void)arg;
+    strbuf_printf(&events, "%.*s:%s ", SPAN_ARG(user), presence_state_name(state));
+}
+
+static void note_states(struct hub_read *read)
+{
+    for (size_t i = 0; i < read->count; i++) {
+        note_state(NULL, span_text(read->users[i]), read->states[i]);
+        presence_state_unref(read->states[i]);
+    }
+}
+
+static void the_public_state_is_offline_for_a_blocked_domain(void **state)
+{
+    (void)state;
+    struct presence_state *states[2];
+    struct hub_read read = {.users = (const char *[]){ALICE, BOB},
+                            .count = COUNT_OF(states),
+                            .states = states,
+                            .done = note_states};
+    im_hub_observe(hubs[N2], &(struct im_hub_observer){.state_changed = note_state});
+    imcluster_sign_in(&test->c, &test->a, N1, "alice", "x");
+    await_event(ALICE ":available");
+    hub_read_start(hubs[N2], &read);
+    await_event(ALICE ":available " BOB ":offline");
+    imcluster_block(&test->a, IMWORLD_DOMAIN, true);
+    await_event(ALICE ":offline");
+}
+
 /* ---- Messages --------------------------------------------------------------------------- */
 
 static void sent(void *arg, int rc, const char *reason)
@@ -283,6 +438,50 @@ static void a_message_stays_in_the_inbox_until_it_is_handled(void **state)
     imcluster_sign_in(&test->c, &test->b, N2, "bob", "y");
     UNTIL(imclient_times(&test->b, "M " ALICE " two [late]") == 1);
     assert_int_equal(imclient_times(&test->b, "M " ALICE " one [late]"), 0);
+}
+
+static void a_message_that_a_device_refuses_goes_to_another(void **state)
+{
+    (void)state;
+    struct hub_receiver_config config = {.user = SPAN(BOB),
+                                         .resource = SPAN("sip-1"),
+                                         .protocol = "sip",
+                                         .address = SPAN("a"),
+                                         .message = received};
+    say(BOB, "one");
+    await_event("sent:1");
+    struct hub_receiver *r = hub_receiver_start(hubs[N2], &config);
+    await_event("got:one:late");
+    config.resource = SPAN("sip-2");
+    struct hub_receiver *other = hub_receiver_start(hubs[N2], &config);
+    hub_receiver_refuse(r, true);
+    await_event("got:one:late");
+    hub_receiver_refuse(other, false);
+    hub_receiver_stop(r);
+    hub_receiver_stop(other);
+    imcluster_sign_in(&test->c, &test->b, N2, "bob", "y");
+    UNTIL(imclient_times(&test->b, "M " ALICE " one [late]") == 1);
+}
+
+static void a_transient_message_is_not_stored(void **state)
+{
+    (void)state;
+    struct packet p = {.kind = PACKET_ERROR,
+                       .class = PACKET_TRANSIENT,
+                       .has_no_content = true,
+                       .from = SPAN(ALICE),
+                       .to = SPAN(BOB "/y"),
+                       .body = SPAN("error")};
+    hub_send_message(hubs[N1], &p, sent, NULL);
+    await_event("sent:-1 ");
+    imcluster_sign_in(&test->c, &test->b, N1, "bob", "y");
+    hub_send_message(hubs[N1], &p, sent, NULL);
+    await_event("sent:0");
+    imclient_await(&test->b, "M " ALICE " error");
+    p.kind = PACKET_CHAT;
+    p.to = SPAN(CAROL);
+    hub_send_message(hubs[N1], &p, sent, NULL);
+    await_event("sent:0");
 }
 
 /* ---- Records ---------------------------------------------------------------------------- */
@@ -337,7 +536,14 @@ int main(void)
         TEST(the_publication_limit_evicts_only_from_the_same_source),
         TEST(a_phone_shows_while_its_user_is_signed_in),
         TEST(a_watcher_requests_a_subscription_and_follows_its_state),
+        TEST(publications_follow_their_device),
+        TEST(a_dialog_ends_in_the_earlier_publications_of_its_source),
+        TEST(only_a_call_of_the_same_source_evicts_a_call),
+        TEST(publications_end_with_their_credentials_or_account),
+        TEST(the_public_state_is_offline_for_a_blocked_domain),
         TEST(a_message_stays_in_the_inbox_until_it_is_handled),
+        TEST(a_message_that_a_device_refuses_goes_to_another),
+        TEST(a_transient_message_is_not_stored),
         TEST(each_record_of_a_failed_node_gets_one_owner),
         TEST(changes_during_a_partition_outrank_adoption),
     };

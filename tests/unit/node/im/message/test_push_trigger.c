@@ -48,10 +48,20 @@ static void await_count(unsigned wanted)
     assert_int_equal(unreached_count(), wanted);
 }
 
+static void expect_bobs_worker(void *arg, const struct push_trigger_event *event)
+{
+    (void)event;
+    assert_ptr_equal(arg, im_worker_of(world.im, SPAN(BOB)));
+}
+
 static void messages_to_an_offline_user_are_counted(void **state)
 {
     (void)state;
     const unsigned before = unreached_count();
+    for (unsigned i = 0; i < IMWORLD_WORKERS; i++) {
+        struct im_worker *w = world.im->workers[i];
+        push_trigger_attach(&w->unreached, expect_bobs_worker, w);
+    }
     imclient_say(&alice, BOB, "one");
     imclient_say(&alice, BOB "/gone", "two");
     imclient_hint(&alice, BOB, "typing");

@@ -195,6 +195,26 @@ static void no_state_is_kept_for_unknown_domains(void **state)
     outsider_close(&o);
 }
 
+static void a_stopping_node_takes_nothing_from_a_component(void **state)
+{
+    struct test *t = *state;
+    struct imworld *w = &t->c.nodes[N2];
+    struct outsider o;
+    READ_OWNED Store__RosterRow *row = NULL;
+    outsider_allow(w);
+    outsider_open(&o, w);
+    assert_non_null(remote_domain_input(o.remote));
+    for (unsigned i = 0; i < IMWORLD_WORKERS; i++)
+        im_lifecycle_close_worker(w->im, i, imworld_worker_closed, w);
+    assert_null(remote_domain_input(o.remote));
+    outsider_say(&o, PACKET_ARCHIVED, ALICE, "late");
+    outsider_show(&o, PRESENCE_SUBSCRIBE, ALICE);
+    outsider_close(&o);
+    IMWORLD_UNTIL(w, w->closed_count == IMWORLD_WORKERS);
+    assert_int_equal(archived(t, ALICE), 0);
+    assert_int_equal(read_roster_item(im_view(w->im), SPAN(ALICE), SPAN(CONTACT), &row), 0);
+}
+
 #define CASE(name) cmocka_unit_test_setup_teardown(name, imcluster_setup, imcluster_teardown)
 
 int main(void)
@@ -209,6 +229,7 @@ int main(void)
         CASE(messages_in_flight_go_to_the_next_connection),
         CASE(messages_from_a_component_obey_the_settings),
         CASE(no_state_is_kept_for_unknown_domains),
+        CASE(a_stopping_node_takes_nothing_from_a_component),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

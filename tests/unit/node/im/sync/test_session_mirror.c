@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Session mirrors: users on different nodes exchange presence and messages. */
 #include "node/im/core/live_session.h"
+#include "node/im/core/user.h"
 #include "node/im/session/session.h"
 #include "tests/support/imcluster.h"
 #include "tests/support/turnedclock.h"
@@ -160,6 +161,83 @@ static void a_cancelled_bind_ends_the_session_that_it_replaced(void **state)
     imclient_await(&t->a, "P " BOB "/y unavailable");
 }
 
+static void a_malformed_update_makes_no_mirror(void **state)
+{
+    static const struct {
+        const char *id, *address;
+    } rows[] = {
+        {"too long for a session", BOB "/a"},
+        {"without resource", BOB},
+        {"of another user.", CAROL "/c"},
+    };
+    struct test *t = *state;
+    struct imworld *w = &t->c.nodes[N1];
+    struct im_worker *worker = im_worker_of(w->im, SPAN(BOB));
+    for (size_t i = 0; i < COUNT_OF(rows); i++) {
+        CLEANUP(strbuf_done) struct strbuf packed = {0};
+        Live__Session m = LIVE__SESSION__INIT;
+        Live__Note note = LIVE__NOTE__INIT;
+        m.session_id = (ProtobufCBinaryData){strlen(rows[i].id), UNCONST(rows[i].id)};
+        m.address = UNCONST(rows[i].address);
+        m.node_id = 2;
+        m.node_epoch = m.version = 1;
+        note.body_case = LIVE__NOTE__BODY_SESSION;
+        note.session = &m;
+        live_session_pack_for(SPAN(BOB), &note, &packed);
+        im_peer_received(w->im, m.node_id, strbuf_span(&packed));
+    }
+    imcluster_hear_of(w, BOB, "good", 0);
+    IMWORLD_UNTIL(w, user_find(worker, SPAN(BOB)));
+    const struct live_session *l = user_find(worker, SPAN(BOB))->live_sessions;
+    assert_string_equal(l->address, BOB "/good");
+    assert_null(l->next);
+    assert_null(user_find(worker, SPAN(CAROL)));
+}
+
+static void presence_out_of_range_is_refused(void **state)
+{
+    static const struct {
+        Live__Presence presence;
+        bool is_valid;
+    } rows[] = {
+        {{.priority = -128}, true},
+        {{.priority = -129}, false},
+        {{.priority = 127}, true},
+        {{.priority = 128}, false},
+        {{.kind = PRESENCE_PROBE, .temporary = PRESENCE_TEMPORARY_END}, true},
+        {{.kind = PRESENCE_KINDS}, false},
+        {{.temporary = PRESENCE_TEMPORARY_END + 1}, false},
+    };
+    (void)state;
+    for (size_t i = 0; i < COUNT_OF(rows); i++) {
+        Live__Presence m = rows[i].presence;
+        m.from = m.to = m.id = m.lang = UNCONST(BOB);
+        struct presence *p = live_session_presence(&m);
+        assert_int_equal(p != NULL, rows[i].is_valid);
+        presence_unref(p);
+    }
+}
+
+static void a_released_message_is_left_to_its_addressee_on_another_node(void **state)
+{
+    static const char message[] = "M " ALICE "/x m [late]";
+    struct test *t = *state;
+    imclient_bind(&t->a, &t->c.nodes[N1], "alice", "x");
+    imclient_say(&t->a, BOB "/y", "m");
+    imclient_await_stored(&t->a);
+    imcluster_sign_in(&t->c, &t->b, N1, "bob", "first");
+    IMWORLD_UNTIL(t->b.w, imclient_times(&t->b, message) == 1);
+    imcluster_sign_in(&t->c, &t->b2, N1, "bob", "second");
+    imcluster_sign_in(&t->c, &t->b3, N2, "bob", "y");
+    imclient_await(&t->b2, "P " BOB "/y available 0");
+    session_close(t->b.session);
+    imclient_say(&t->a, BOB "/second", "last");
+    imclient_await(&t->b2, "M " ALICE "/x last");
+    assert_int_equal(imclient_times(&t->b2, message), 0);
+    session_close(t->b3.session);
+    imclient_await(&t->b2, message);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -182,6 +260,12 @@ int main(void)
                                         imcluster_setup, imcluster_teardown),
         cmocka_unit_test_setup_teardown(a_cancelled_bind_ends_the_session_that_it_replaced,
                                         imcluster_setup, imcluster_teardown),
+        cmocka_unit_test_setup_teardown(a_malformed_update_makes_no_mirror, imcluster_setup,
+                                        imcluster_teardown),
+        cmocka_unit_test(presence_out_of_range_is_refused),
+        cmocka_unit_test_setup_teardown(
+            a_released_message_is_left_to_its_addressee_on_another_node, imcluster_setup,
+            imcluster_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -38,6 +38,26 @@ static void any_other_session_appears_offline(void **state)
     assert_true(is_suspended_after_a_failure(*state, false));
 }
 
+static void a_session_ends_only_when_its_node_has_restarted(void **state)
+{
+    struct test *t = *state;
+    struct im_worker *w = im_worker_of(t->c.nodes[N3].im, SPAN(BOB));
+    Store__NodeUp up = STORE__NODE_UP__INIT;
+    READ_OWNED Store__SessionRow *row = NULL;
+    assert_true(is_suspended_after_a_failure(t, false));
+    const struct span id = span_of(t->b.id, SESSION_ID_SIZE);
+    imworld_set(&t->c.nodes[N1], "roster.max", "7"); /* follows what the sweep has proposed */
+    assert_int_equal(read_session(im_view(w->im), id, &row), 1);
+    assert_int_equal(row->ended_us, 0);
+    up.node_id = t->c.nodes[N2].node_id;
+    up.node_name = UNCONST("n2");
+    up.epoch = 2;
+    up.level = COMMAND_LEVEL;
+    imworld_commit(&t->c.nodes[N1], STORE_COMMAND(NODE_UP, node_up, &up));
+    session_mirror_sweep(w, false);
+    IMWORLD_UNTIL(&t->c.nodes[N1], !hashmap_find(&w->mirrors, id));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -45,6 +65,8 @@ int main(void)
                                         imcluster_teardown),
         cmocka_unit_test_setup_teardown(any_other_session_appears_offline, imcluster_setup,
                                         imcluster_teardown),
+        cmocka_unit_test_setup_teardown(a_session_ends_only_when_its_node_has_restarted,
+                                        imcluster_setup, imcluster_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
