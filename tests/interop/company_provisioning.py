@@ -28,7 +28,7 @@ def a_generated_client_provisions_a_user():
         program = re.search(r"(?s)```python\n(.*?)```", section(PAGE + "Write the program"))[1]
         (you.folder / "provision.py").write_text(program)
         output = company.follow(adapted(commands(PAGE + "Run it"), {"TOKEN": token}), "you")
-        expect(f"It prints `{output.strip()}`" in section(PAGE + "Run it"), output)
+        expect(f"prints `{output.strip()}`" in section(PAGE + "Run it"), output)
         im1.ctl("user", "enable", "zoe")
         zoe = next(user for user in ctl_json(im1, "user", "list")["users"]
                    if user["mail"] == "zoe@example.com")
