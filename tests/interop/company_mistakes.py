@@ -14,7 +14,7 @@ from cases import case, expect, wait_for
 from company import Company
 from company_desk import DAY_S, PEOPLE, ROOM, SETTINGS, Desk
 from company_machine import LIMIT_S
-from node_time import error_of
+from node_time import error_of, pass_time
 from provisioning import ctl_json
 from state_rows import read_state
 
@@ -106,13 +106,20 @@ def leave_uncorrected(desk):
     expect("text-" not in desk.recorded(), "the auditor sees expired messages")
     expect(any(map(stored_files, desk.nodes)), "files are erased before the period is over")
 
-    def is_erased():
+    def unerased():
         listed = ctl_json(desk.admin, "deleted", "list")
-        return not (listed["deletions"] or listed["expired"]["summary"]
-                    or any(map(stored_files, desk.nodes)))
+        return (listed["deletions"] or listed["expired"]["summary"]
+                or [path for node in desk.nodes for path in stored_files(node)])
 
+    wait_for("start of the grace period",
+             lambda: ctl_json(desk.admin, "deleted", "list")["expired"]["summary"], LIMIT_S)
     desk.pass_days(8)
-    wait_for("the erasure", is_erased, LIMIT_S)
+    # Erasure runs hourly. The last day's round can precede that day's arrival in the log.
+    pass_time(desk.nodes, 3600)
+    try:
+        wait_for("erasure", lambda: not unerased(), LIMIT_S)
+    finally:
+        print("# not erased:", unerased())
     for node in desk.nodes:
         node.stop()
         (node.folder / "data").symlink_to(data_folder(node))
