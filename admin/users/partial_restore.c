@@ -197,6 +197,10 @@ static void partial_open_copy(struct services_task *task)
     p->rc = backup_copy_open(&p->copy, p->services->node->data_dir,
                              span_of(backup->manifest.data, backup->manifest.len),
                              2 * status.free_space_min);
+    if (p->rc == ERR_PROTOCOL || p->rc == ERR_CORRUPT || p->rc == -EBADMSG)
+        (void)object_value_fail(&p->error, RPC_STATUS_INVALID_ARGUMENT,
+                                "presencectl cluster verify",
+                                "backup.manifest is not the manifest of a backup");
 }
 
 static bool partial_may_begin(struct rpc_call *call, const Admin__BeginPartialRestoreRequest *r)
