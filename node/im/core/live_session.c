@@ -262,6 +262,7 @@ void live_session_pack(const struct live_session *l, const struct presence *left
     m.safe = l->safe;
     m.local_n = l->local_n;
     m.has_marks = l->has_marks;
+    m.has_provisional_messages = l->has_provisional_messages;
     m.group_index = l->group_index;
     m.mark_seqs = l->mark_seqs;
     m.mark_messages = l->mark_messages;
@@ -392,6 +393,7 @@ void live_session_take(struct live_session *l, const Live__Session *m)
     l->safe = m->safe;
     l->local_n = m->local_n;
     l->has_marks = m->has_marks;
+    l->has_provisional_messages = m->has_provisional_messages;
     l->group_index = m->group_index;
     l->has_client = m->has_client;
     l->is_receiver = m->is_receiver;

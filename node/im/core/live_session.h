@@ -51,6 +51,7 @@ struct live_session {
     bool is_suspended;        /* its node is lost and it cannot resume, so it appears offline */
     bool is_receiver;         /* takes messages without showing presence */
     bool has_marks;           /* its messages need send marks */
+    bool has_provisional_messages; /* from before its claim, and not confirmed (binding.h) */
     bool has_carbons, wants_roster, wants_blocks, wants_privacy;
     struct live_session_event *events; /* array of LIVE_SESSION_EVENTS_MAX, or NULL */
     size_t event_count;

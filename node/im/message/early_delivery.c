@@ -144,7 +144,7 @@ static bool early_delivery_has_stanza(const struct im_worker *w, const struct pa
     READ_OWNED Store__SessionRow *row = NULL;
     if (read_session(im_view(w->im), span_of(p->sender_id, PACKET_SENDER_SIZE), &row) < 1)
         return p->bound_index && p->bound_index <= replica_applied(im_replica(w->im));
-    return row->durable_n >= n || row->ended_us;
+    return row->durable_n >= n || (p->spool_sequence && row->spooled_n >= n) || row->ended_us;
 }
 
 static bool early_delivery_has_new_holder(const struct im_worker *w, const struct packet *p)

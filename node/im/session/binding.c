@@ -150,6 +150,20 @@ static void binding_bound(struct session_request *r)
 
 /* ---- Provisional sessions --------------------------------------------------------------- */
 
+static bool binding_has_provisional_messages(const struct session *s)
+{
+    return s->deferred_count > 0 ||
+           outbound_queue_has_message_before(&s->outbound, s->live.bound_index);
+}
+
+void binding_acked(struct session *s)
+{
+    if (!s->live.has_provisional_messages || binding_has_provisional_messages(s))
+        return;
+    s->live.has_provisional_messages = false;
+    live_send_update(s, 0, NULL);
+}
+
 /* The claim of a provisional session was applied: it becomes a regular session. */
 static void binding_settle(struct session *s, const Store__SessionRow *row)
 {
@@ -162,11 +176,13 @@ static void binding_settle(struct session *s, const Store__SessionRow *row)
     s->live.bound_index = row->claim_index;
     if (row->claim_index > s->live.last_put)
         s->live.last_put = row->claim_index;
-    if (former)
+    /* The client may have logged in again since. That session's claim will replace this one. */
+    if (former && (former->epoch || former->bound_us <= s->live.bound_us))
         binding_succeed(s, former);
     availability_reveal(s->user);
     if (row->claim_index > w->feed.position)
         feed_follow(w, row->claim_index);
+    s->live.has_provisional_messages = binding_has_provisional_messages(s);
     send_marks_add_written(s);
     outbound_queue_ask_again(&s->outbound);
     if (live_session_takes_messages(&s->live))

@@ -42,11 +42,24 @@ void claim_attach_user(struct session_request *r, struct user *u)
     SLIST_INSERT_HEAD(&u->requests, r, entry);
 }
 
+/* A session that the log has replaced is left to a pending bind of its resource (feed.c). If
+ * that bind fails or its client has left, the session must end nevertheless. */
+static void claim_end_replaced(const struct user *u, struct span resource)
+{
+    if (user_is_binding(u, resource))
+        return;
+    for (struct session *s = u->sessions; s; s = s->next)
+        if (s->is_fenced && span_equal(s->live.resource, resource))
+            session_teardown_close_later(s, SESSION_END_REPLACED);
+}
+
 void claim_free(struct session_request *r)
 {
     struct im_worker *w = r->worker;
     if (r->user) {
         SLIST_REMOVE(&r->user->requests, r, session_request, entry);
+        if (r->bound)
+            claim_end_replaced(r->user, span_text(r->resource));
         user_release(r->user);
     }
     wheel_cancel(loop_wheel(w->loop), &r->retry);

@@ -15,6 +15,7 @@
 #include "node/im/core/user.h"
 #include "node/im/message/degraded_send.h"
 #include "node/im/message/set_aside.h"
+#include "node/im/session/binding.h"
 #include "node/im/session/claim.h"
 #include "node/im/session/session_teardown.h"
 #include "node/im/session/takeover.h"
@@ -147,6 +148,7 @@ static void resumption_renumber(struct session *s, uint64_t h)
         outbound_queue_item_free(item);
     }
     s->acked_stored = h;
+    binding_acked(s);
 }
 
 static void resumption_claimed(struct session_request *r)

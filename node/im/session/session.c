@@ -375,6 +375,7 @@ int session_acked(struct session *s, uint32_t h)
     const uint64_t refused_n =
         session_output_confirmed(s, outbound_queue_confirm(&s->outbound, seq));
     progress_touch(s);
+    binding_acked(s);
     resumption_acked(s);
     if (!is_batched)
         session_output_pump(s);

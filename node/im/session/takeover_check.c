@@ -21,7 +21,8 @@ bool takeover_check_is_in_pair(const struct im_worker *w)
 
 bool takeover_check_has_pending(const Store__SessionRow *row, const struct live_session *copy)
 {
-    return copy->epoch == 0 || copy->local_n > MAX(row->safe, copy->safe);
+    return copy->epoch == 0 || copy->has_provisional_messages ||
+           copy->local_n > MAX(row->safe, copy->safe);
 }
 
 bool takeover_check_is_count_lost(const struct im_worker *w, const Store__SessionRow *row,

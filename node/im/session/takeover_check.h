@@ -20,7 +20,8 @@ uint64_t takeover_check_full_h(uint64_t known, uint32_t h);
  * and the mirror have a lower count than the client, and a takeover would renumber its
  * stanzas. */
 bool takeover_check_is_in_pair(const struct im_worker *w);
-/* Whether stanzas that were acknowledged without a quorum have yet to take effect. */
+/* Whether stanzas that were acknowledged without a quorum have yet to take effect, or the
+ * client has yet to confirm what it got as a provisional session. */
 bool takeover_check_has_pending(const Store__SessionRow *row, const struct live_session *copy);
 /* Whether the owner may have acknowledged more than is known. */
 bool takeover_check_is_count_lost(const struct im_worker *w, const Store__SessionRow *row,

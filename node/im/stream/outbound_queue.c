@@ -276,6 +276,22 @@ bool outbound_queue_has_message(const struct outbound_queue *o, uint64_t message
            list_has_message(&o->former, message);
 }
 
+static bool list_has_message_before(const struct outbound_queue_list *list, uint64_t index)
+{
+    for (const struct outbound_queue_item *item = list->head; item; item = item->next) {
+        const uint64_t stored = item->packet ? item->packet->index : item->stored;
+        if (item->early || (stored && stored < index))
+            return true;
+    }
+    return false;
+}
+
+bool outbound_queue_has_message_before(const struct outbound_queue *o, uint64_t index)
+{
+    return list_has_message_before(&o->sent, index) ||
+           list_has_message_before(&o->backlog, index);
+}
+
 static uint64_t list_oldest_message(const struct outbound_queue_list *list, uint64_t oldest)
 {
     for (const struct outbound_queue_item *item = list->head; item; item = item->next)

@@ -143,6 +143,8 @@ bool outbound_queue_waive_marks(struct outbound_queue *o);
 
 /* Whether the message with this log index is in the queue, written or not. */
 bool outbound_queue_has_message(const struct outbound_queue *o, uint64_t message);
+/* Whether it has an early copy, or a message or carbon with a lower log index. */
+bool outbound_queue_has_message_before(const struct outbound_queue *o, uint64_t index);
 /* The lowest log index of a queued message, or 0. */
 uint64_t outbound_queue_oldest_message(const struct outbound_queue *o);
 

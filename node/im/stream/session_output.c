@@ -43,6 +43,18 @@ static void session_output_add(struct session *s, struct outbound_queue_item *it
         session_output_pump(s);
 }
 
+/* Whether a device confirmed the stored message, which is older than this session. It may be
+ * the session's own device. A provisional session meets such messages while its node catches
+ * up. */
+static bool session_output_was_delivered(const struct session *s, const struct packet *p)
+{
+    if (s->live.bound_us <= p->stamp_us)
+        return false;
+    return p->is_delivered ||
+           (span_is_none(p->room) && (s->live.epoch == 0 || p->index < s->live.bound_index) &&
+            read_inbox_has(im_view(s->worker->im), s->live.bare, p->index) == 0);
+}
+
 void session_output_packet(struct session *s, struct packet *p, enum packet_wrap wrap,
                            bool is_delayed, bool is_row)
 {
@@ -52,8 +64,7 @@ void session_output_packet(struct session *s, struct packet *p, enum packet_wrap
         remote_presence_seen_occupant(s->user, p);
     if (is_row && (early_delivery_stored(s, p) || receipt_filter_stored(s, p)))
         return;
-    /* A later session may belong to the device that confirmed the early copy. */
-    if (is_row && p->is_delivered && s->live.bound_us > p->stamp_us)
+    if (is_row && session_output_was_delivered(s, p))
         return;
     if (early_delivery_is(p) && abandoned_session_holds_copy(s->user, p))
         return;

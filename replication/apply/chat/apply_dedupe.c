@@ -125,12 +125,26 @@ static Store__DedupeRow *dedupe_of_other(struct apply *a, const Store__SessionRo
     return row && !dedupe_is_from(session, row->session_id) ? row : NULL;
 }
 
+/* Whether the session began before a spool accepted the row's message. That spool's node may
+ * have been cut off, and not have applied the bind. */
+static bool dedupe_precedes_spooled(struct apply *a, const Store__DedupeRow *row,
+                                    const Store__SessionRow *session)
+{
+    if (session->bind_index < row->bound_before)
+        return true;
+    if (!row->bound_before || !apply_has_level(a, LEVEL_COPY_CONTENT))
+        return false;
+    keyspace_number(&a->key, a->group, row->message);
+    const Store__MessageRow *m = APPLY_GET(a, KEYSPACE_MESSAGES, store__message_row);
+    return m && session->claimed_us < m->stamp_us;
+}
+
 /* Another device may send the same text under the same ID, so only a client that resends
  * counts, and only for a while. */
 static bool dedupe_is_original_of(struct apply *a, const Store__DedupeRow *row,
                                   const Store__SessionRow *session, const Store__MessagePut *c)
 {
-    return session->is_resumable && session->bind_index < row->bound_before &&
+    return session->is_resumable && dedupe_precedes_spooled(a, row, session) &&
            row->body_hash == dedupe_body_hash(c->body) &&
            a->stamp_us < apply_counters(a, span_text(session->user))->resume_failed_us +
                              (uint64_t)DEDUPE_ORIGINAL_S * DEDUPE_SECOND_US;

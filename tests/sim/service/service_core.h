@@ -73,9 +73,9 @@ enum service_stanza_kind {
 struct service_arrival {
     uint64_t process; /* see service_stream_process() */
     char session_id[SESSION_ID_SIZE];
-    uint64_t h_process; /* where the device abandoned that session; 0: it did not */
-    bool is_degraded;   /* the node had no quorum, or the session no claim */
-    bool is_h_stored;   /* the log has the h with which it did so */
+    uint64_t h_process;   /* where the device abandoned that session; 0: it did not */
+    uint64_t h_stored_us; /* when the log got the h with which it did so; 0: not yet */
+    bool is_degraded;     /* the node had no quorum, or the session no claim */
 };
 
 struct service_message {
@@ -160,16 +160,17 @@ struct service_device {
     /* The stream, and acked_stored, when its node began to acknowledge without a quorum. */
     const struct service_stream *local_stream; /* NULL: the other nodes have the count */
     uint64_t local_since;
-    uint64_t shown_n;         /* count at the last acknowledged presence */
-    uint64_t shown_us;        /* when that presence was sent */
-    bool is_shown_alone;      /* sent in a partition, so maybe only one node has it */
-    bool is_doubted;          /* its node lacks that presence, so it must resend */
-    uint64_t presence;        /* counts the presence updates it sent */
-    bool is_available;        /* according to its last presence */
-    uint64_t available_since; /* since when availability is acked; or UINT64_MAX */
-    uint64_t available_n;     /* the stanza whose ack sets available_since */
-    uint64_t gone_session;    /* last session in which it went unavailable */
-    uint64_t missed_session;  /* session in which it was wrongly shown as offline */
+    uint64_t shown_n;           /* count at the last acknowledged presence */
+    uint64_t shown_us;          /* when that presence was sent */
+    bool is_shown_alone;        /* sent in a partition, so maybe only one node has it */
+    bool is_doubted;            /* its node lacks that presence, so it must resend */
+    uint64_t presence;          /* counts the presence updates it sent */
+    bool is_available;          /* according to its last presence */
+    uint64_t available_since;   /* since when availability is acked; or UINT64_MAX */
+    uint64_t available_sent_us; /* when it last became available */
+    uint64_t available_n;       /* the stanza whose ack sets available_since */
+    uint64_t gone_session;      /* last session in which it went unavailable */
+    uint64_t missed_session;    /* session in which it was wrongly shown as offline */
     struct service_view views[SERVICE_DEVICES];
     size_t last_message[SERVICE_DEVICES]; /* highest number from each device; 0: none */
 };
@@ -196,13 +197,14 @@ struct service {
     uint64_t crashes_max;
     bool is_partitioned;     /* the network is partitioned */
     uint64_t partitioned_us; /* end of the last partition or pause; 0: none */
+    bool had_quorum;         /* at the last look of SERVICE_FAULT_MOVES */
     bool is_healing, is_quiet;
     uint32_t level; /* the cluster's command level */
 
     size_t node_count;
     uint64_t ids[SERVICE_NODES_MAX];
     struct service_node nodes[SERVICE_NODES_MAX];
-    struct sim_clock_event plan, pair, nemesis, watchdog;
+    struct sim_clock_event plan, pair, nemesis, watchdog, moves;
     size_t hanging;                        /* the last node with a hung thread */
     uint64_t hung_since_us, hung_until_us; /* last unbroken period of hangs */
     size_t setup_count, setup_done;
@@ -307,6 +309,8 @@ void service_device_begin(struct service *s);
 /* Handles an event from the device's current stream. */
 void service_device_receive(struct service_device *d, enum service_event event, uint64_t number,
                             uint64_t other, struct span text);
+/* The device loses its stream, and connects again at once. */
+void service_device_move(struct service_device *d);
 void service_device_done(struct service_device *d);
 /* The device has got a stored message, and may send a receipt for it. */
 void service_device_confirm(struct service_device *d, size_t about);

@@ -14,6 +14,7 @@ enum {
     ACT_US = 300 * SIM_CLOCK_MS,
     ANSWER_US = 250 * SIM_CLOCK_MS, /* longest delay of an acknowledgement */
     AWAY_US = 600 * SIM_CLOCK_MS,
+    MOVE_US = 100 * SIM_CLOCK_MS,
     TIMEOUT_US = 6000 * SIM_CLOCK_MS, /* timeout for a bind or resume */
     HURRY_US = 30 * SIM_CLOCK_MS,     /* the same, for an impatient client */
     AGAIN_US = 200 * SIM_CLOCK_MS,
@@ -409,6 +410,13 @@ static void device_settle(struct service_device *d)
         device_send_presence(d, true);
     else if (!s->is_quiet)
         device_send_message(d);
+}
+
+void service_device_move(struct service_device *d)
+{
+    SERVICE_TRACE(d->service, "%s loses its stream, and moves", d->address);
+    device_leave(d);
+    device_wait(d, MOVE_US);
 }
 
 static void device_sign_out(struct service_device *d)

@@ -2,6 +2,8 @@
 #include "replication/replicator.h"
 #include "tests/sim/service/service_core.h"
 
+enum { MOVES_LOOK_US = 10 * SIM_CLOCK_MS };
+
 static bool may(const struct service *s, enum service_fault fault)
 {
     return s->faults & (uint32_t)fault;
@@ -157,10 +159,30 @@ static void fault_happens(struct sim_clock_event *event, void *arg)
     }
 }
 
+/* Moves the clients of a node that has a quorum again, and has yet to commit its spool. */
+static void fault_moves_look(struct sim_clock_event *event, void *arg)
+{
+    struct service *s = arg;
+    const bool has_quorum = !s->is_partitioned && service_node_leader(s) < s->node_count;
+    if (s->is_quiet)
+        return;
+    sim_clock_set(&s->clock, event, s->clock.now_us + MOVES_LOOK_US);
+    if (has_quorum && !s->had_quorum)
+        for (struct service_device *d = s->devices; d < s->devices + SERVICE_DEVICES; d++)
+            if (d->state == SERVICE_ONLINE &&
+                service_disk_count(&s->nodes[service_stream_node(d->stream)].disk) > 0 &&
+                service_below(s, 2))
+                service_device_move(d);
+    s->had_quorum = has_quorum;
+}
+
 void service_fault_begin(struct service *s)
 {
     s->nemesis = (struct sim_clock_event){.happens = fault_happens, .arg = s};
     s->watchdog = (struct sim_clock_event){.happens = fault_watchdog_fires, .arg = s};
+    s->moves = (struct sim_clock_event){.happens = fault_moves_look, .arg = s};
+    if (may(s, SERVICE_FAULT_MOVES))
+        sim_clock_set(&s->clock, &s->moves, s->clock.now_us + SERVICE_SECOND_US);
     if (s->faults)
         sim_clock_set(&s->clock, &s->nemesis, s->clock.now_us + SERVICE_SECOND_US);
 }

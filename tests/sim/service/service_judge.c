@@ -80,8 +80,9 @@ void service_judge_h_stored(struct service *s, struct span session_id)
     for (size_t i = 1; i <= s->message_count; i++)
         for (size_t k = 0; k < SERVICE_DEVICES; k++) {
             struct service_arrival *first = &s->messages[i].arrivals[k];
-            first->is_h_stored |=
-                memcmp(first->session_id, session_id.ptr, SESSION_ID_SIZE) == 0;
+            if (!first->h_stored_us &&
+                memcmp(first->session_id, session_id.ptr, SESSION_ID_SIZE) == 0)
+                first->h_stored_us = s->clock.now_us;
         }
 }
 
@@ -94,6 +95,7 @@ void service_judge_signed_out(struct service_device *d)
 void service_judge_available(struct service_device *d)
 {
     struct service *s = d->service;
+    d->available_sent_us = s->clock.now_us;
     for (size_t i = 1; i <= s->message_count; i++)
         s->messages[i].may_return[d->number] |= s->messages[i].had_carbon[d->number];
 }
@@ -116,8 +118,10 @@ static bool judge_may_be_unknown(const struct service_device *d,
     if (d->service->config->is_strict ||
         (process == first->process && (!first->h_process || first->h_process == process)))
         return false;
+    /* The new session reads its inbox when it becomes available. */
+    const bool was_h_stored = first->h_stored_us && first->h_stored_us < d->available_sent_us;
     return first->is_degraded ||
-           (is_new_session && (is_degraded || (first->h_process && !first->is_h_stored)));
+           (is_new_session && (is_degraded || (first->h_process && !was_h_stored)));
 }
 
 /* The log does not wait for a node's spool, so a sender that changes nodes overtakes it. */
@@ -180,10 +184,11 @@ static void judge_message(struct service_device *d, size_t number, bool is_early
         service_device_confirm(d, number); /* moves s->messages */
 }
 
-static void judge_copy(struct service_device *d, size_t number)
+/* The carbon of a spooled message is transient, so the log can overtake it. */
+static void judge_copy(struct service_device *d, size_t number, bool is_stored)
 {
     struct service_message *m = &d->service->messages[number];
-    if (m->copies[d->number]++ == 0 && !m->may_repeat &&
+    if (m->copies[d->number]++ == 0 && !m->may_repeat && (is_stored || !m->was_degraded) &&
         m->receipt_session[d->number] == d->session &&
         d->service->devices[m->from].user == d->user)
         sim_history_broken(&d->service->history, "%s gets message %zu after its receipt",
@@ -260,7 +265,7 @@ void service_judge_got(struct service_device *d, struct span text, bool is_degra
     if (*line == 'M' || *line == 'R') /* the message, or a received carbon */
         judge_message(d, number, strstr(line, " spooled") != NULL, is_degraded);
     else if (*line == 'S')
-        judge_copy(d, number);
+        judge_copy(d, number, !strstr(line, " @0"));
     else if (*line == 'E')
         d->service->messages[number].is_refused = true;
     else if (*line == 'A' || *line == 'U')

@@ -23,7 +23,8 @@ enum service_fault {
     SERVICE_FAULT_INBOXES = 1 << 9,     /* small inboxes, which fill up */
     SERVICE_FAULT_BLOCKS = 1 << 10,     /* users block each other for a while */
     SERVICE_FAULT_HUNG_DISKS = 1 << 11, /* writes do not complete for many seconds */
-    SERVICE_FAULT_ALL = (1 << 12) - 1,
+    SERVICE_FAULT_MOVES = 1 << 12,      /* clients change nodes as the quorum returns */
+    SERVICE_FAULT_ALL = (1 << 13) - 1,
     /* The faults that make nodes lag. */
     SERVICE_FAULT_ROUGH = ((1 << 5) - 1) | SERVICE_FAULT_HUNG_DISKS,
 };

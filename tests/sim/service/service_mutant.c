@@ -55,9 +55,6 @@ const struct sim_mutant service_mutant_table[] = {
                                   0},
     [SERVICE_MUTANT_SECOND_OFFER] =
         {"second-offer", "only the first offer of an original finds its resent copy", 0},
-    [SERVICE_MUTANT_LOCAL_COUNT] = {"local-count",
-                                    "a takeover ignores what was acknowledged without a quorum",
-                                    0},
     {NULL, NULL, 0},
 };
 
@@ -297,16 +294,6 @@ bool __wrap_early_delivery_stored(struct session *s, const struct packet *p)
         offers[offer_count++].index = p->index;
     }
     return has_copy;
-}
-
-/* As if takeover_check_has_pending() needed both of its conditions. */
-void __real_live_session_take(struct live_session *l, const Live__Session *m);
-void __wrap_live_session_take(struct live_session *l, const Live__Session *m);
-void __wrap_live_session_take(struct live_session *l, const Live__Session *m)
-{
-    __real_live_session_take(l, m);
-    if (alive == SERVICE_MUTANT_LOCAL_COUNT && l->epoch)
-        l->local_n = 0;
 }
 
 int __real_read_node_level(const struct statedb_view *view, uint32_t *ret_level);

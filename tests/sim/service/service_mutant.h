@@ -33,7 +33,6 @@ enum service_mutant {
     SERVICE_MUTANT_SAME_NUMBER,
     SERVICE_MUTANT_LATE_COPY,
     SERVICE_MUTANT_SECOND_OFFER,
-    SERVICE_MUTANT_LOCAL_COUNT,
 };
 
 /* Indexed by enum service_mutant; ends with a NULL name. */

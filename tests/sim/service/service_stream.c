@@ -344,6 +344,7 @@ static void node_bind(struct service_stream *s, struct im_worker *worker)
     const struct session_options options = {
         .user = user_of(s->device),
         .resource = span_text(s->device->resource),
+        .is_resumable = s->device->number % 2, /* as with SASL2 and Bind 2 */
         .abandoned_id =
             s->is_resume_refused ? span_of(s->resume_id, SESSION_ID_SIZE) : SPAN_NONE,
         .abandoned_h = s->resume_h};

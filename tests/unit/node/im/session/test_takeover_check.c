@@ -151,18 +151,22 @@ static void stanzas_acknowledged_without_a_quorum_are_pending(void **state)
     static const struct {
         const char *name;
         uint64_t epoch, local_n, stored, mirrored;
-        bool has_pending;
+        bool has_pending, has_provisional_messages;
     } cases[] = {
-        {"a provisional session", 0, 0, 0, 0, true},
-        {"nothing was acknowledged without a quorum", 1, 0, 0, 0, false},
-        {"more than the log and the mirror have", 1, 5, 4, 4, true},
-        {"the log has them", 1, 5, 5, 0, false},
-        {"the mirror has them", 1, 5, 0, 5, false},
+        {"a provisional session", 0, 0, 0, 0, true, false},
+        {"nothing was acknowledged without a quorum", 1, 0, 0, 0, false, false},
+        {"more than the log and the mirror have", 1, 5, 4, 4, true, false},
+        {"unconfirmed messages from before the claim", 1, 0, 0, 0, true, true},
+        {"the log has them", 1, 5, 5, 0, false, false},
+        {"the mirror has them", 1, 5, 0, 5, false, false},
     };
     for (size_t i = 0; i < COUNT_OF(cases); i++) {
         Store__SessionRow row = STORE__SESSION_ROW__INIT;
-        const struct live_session mirror = {
-            .epoch = cases[i].epoch, .local_n = cases[i].local_n, .safe = cases[i].mirrored};
+        const struct live_session mirror = {.epoch = cases[i].epoch,
+                                            .local_n = cases[i].local_n,
+                                            .safe = cases[i].mirrored,
+                                            .has_provisional_messages =
+                                                cases[i].has_provisional_messages};
         row.safe = cases[i].stored;
         if (takeover_check_has_pending(&row, &mirror) != cases[i].has_pending)
             fail_msg("%s", cases[i].name);

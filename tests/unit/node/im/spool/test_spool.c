@@ -164,6 +164,33 @@ static void a_provisional_session_waits_for_its_count(void **state)
     assert_int_equal(times_received(&t->b3), 0);
 }
 
+/* Bob's provisional session gets a copy. Then the quorum returns, and his node fails. */
+static enum session_resumed move_after_claim(struct test *t, bool is_confirmed)
+{
+    send_copy(t, N1);
+    log_in_after_refusal(t, &t->b2, &t->b, (uint32_t)t->b.seqs[t->b.read - 1] - 1, true);
+    imclient_await(&t->b2, MESSAGE " [late]");
+    const struct session *s = t->b2.session;
+    imspool_regain_quorum(t);
+    IMWORLD_UNTIL(t->a.w, s->live.epoch && s->safe_applied == s->inbound.last_n);
+    const uint32_t h = is_confirmed ? h_of(&t->b2) : 0;
+    assert_int_equal(session_acked(t->b2.session, h), 0);
+    live_send_flush(&s->worker->live_send);
+    imcluster_kill(&t->c, N1);
+    imclient_resume(&t->b3, &t->c.nodes[N2], &t->b2, h);
+    return t->b3.resumed;
+}
+
+static void a_provisional_session_does_not_move_without_its_messages(void **state)
+{
+    assert_int_equal(move_after_claim(*state, false), SESSION_RESUME_FAILED);
+}
+
+static void a_provisional_session_moves_once_it_has_its_messages(void **state)
+{
+    assert_int_equal(move_after_claim(*state, true), SESSION_RESUMED);
+}
+
 /* Bob missed the copy, and his h counts a stanza of N2 under its number. N1 is cut off, so it
  * does not know that he was there. */
 static void the_count_of_another_stream_confirms_no_copy(void **state)
@@ -231,6 +258,8 @@ int main(void)
         CASE(a_counted_copy_is_not_repeated_after_a_refusal),
         CASE(a_counted_copy_is_not_repeated_on_a_new_stream),
         CASE(a_provisional_session_waits_for_its_count),
+        CASE(a_provisional_session_does_not_move_without_its_messages),
+        CASE(a_provisional_session_moves_once_it_has_its_messages),
         CASE(the_count_of_another_stream_confirms_no_copy),
         CASE(an_original_that_is_not_synced_yet_is_found),
     };
