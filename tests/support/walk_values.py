@@ -73,8 +73,9 @@ def extension(rng, size):
 def setting_limits():
     """{name: its lowest and highest value, or all its choices}, from the reference."""
     page = (ROOT / "docs/reference/settings.md").read_text()
+    rows = re.findall(r"^\| `([\w.]+)` \|[^|]*\|[^|]*\| (\w[^|]*) \|", page, re.M)
     return {
         setting: re.split(r"\.\.|, ", values)
-        for setting, values in re.findall(r"^\| `([\w.]+)` \|[^|]*\| (\w[^|]*) \|", page, re.M)
+        for setting, values in rows
         if setting.partition(".")[0] in SETTING_TOPICS and setting not in (*RATE_SETTINGS, RESERVE)
     }
