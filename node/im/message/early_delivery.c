@@ -155,16 +155,15 @@ static bool early_delivery_has_new_holder(const struct im_worker *w, const struc
            read_identity_digest(id) != p->spool_account;
 }
 
-/* A client resends first in its new session. The node that spooled the message may have been
- * cut off, and then did not find the original. If the message is no duplicate, it is only
+/* A client resends first in its new session. The original may have been applied only after
+ * the message was spooled. If the message is no duplicate, it is only
  * delayed. */
 static bool early_delivery_has_original(const struct im_worker *w, const struct packet *p)
 {
     Store__Spooled spooled = STORE__SPOOLED__INIT;
     Store__MessagePut put;
     uint64_t index = 0;
-    if (p->spool_node == w->im->config.node_id ||
-        inbound_seq_h(p->n) > INBOUND_SEQ_UNCOMMITTED_MAX)
+    if (inbound_seq_h(p->n) > INBOUND_SEQ_UNCOMMITTED_MAX)
         return false;
     im_command_borrow_put(w, p, &put);
     if (span_is_none(p->origin_id))

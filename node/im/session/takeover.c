@@ -47,7 +47,9 @@ struct session *takeover_session(struct user *u, struct live_session *copy,
     if (row->claim_index > s->live.last_put)
         s->live.last_put = row->claim_index;
     const uint64_t stored = MAX(row->safe, row->durable_n); /* see takeover_check.h */
-    inbound_seq_restore(&s->inbound, MAX(s->live.safe, stored), row->durable_n);
+    /* A bind can make the row resumable before any count is stored. */
+    const uint64_t safe = MAX(MAX(s->live.safe, stored), INBOUND_SEQ_ENABLED_N);
+    inbound_seq_restore(&s->inbound, safe, row->durable_n);
     outbound_queue_restore(&s->outbound, row->client_h);
     s->safe_stored = s->safe_applied = row->safe;
     s->acked_stored = row->client_h;

@@ -25,6 +25,17 @@ bool takeover_check_has_pending(const Store__SessionRow *row, const struct live_
            copy->local_n > MAX(row->safe, copy->safe);
 }
 
+/* Whether the session's owner is, or was, a node of a pair. A node that has taken over from its
+ * partner is the only member. */
+static bool takeover_check_may_have_acked_alone(const struct im_worker *w,
+                                                const Store__SessionRow *row)
+{
+    struct replica_status status;
+    replica_status(im_replica(w->im), &status);
+    return w->has_spool &&
+           (status.is_in_pair || (status.is_needed && row->node_id != w->im->config.node_id));
+}
+
 bool takeover_check_is_count_lost(const struct im_worker *w, const Store__SessionRow *row,
                                   const struct live_session *copy)
 {
@@ -33,7 +44,7 @@ bool takeover_check_is_count_lost(const struct im_worker *w, const Store__Sessio
     /* A later claim lacks the mirror's count. The client may know either count. */
     if (copy->epoch < row->epoch && copy->safe > MAX(row->safe, row->durable_n))
         return true;
-    return takeover_check_is_in_pair(w) &&
+    return takeover_check_may_have_acked_alone(w, row) &&
            !im_worker_has_peer(w, row->node_id, row->node_epoch) &&
            (copy->epoch < row->epoch || copy->has_client);
 }

@@ -405,7 +405,7 @@ static void spool_load_record(const struct spool_file_record *record, void *arg)
             spool->synced_count++;
         }
     } else if (record->payload.size >= sizeof(uint64_t)) {
-        const uint64_t sequence = keyspace_head_u64(record->payload);
+        const uint64_t sequence = keyspace_tail_u64(record->payload, record->payload.size);
         struct spool_entry *entry = spool_find_entry(spool, sequence);
         if (record->type == SPOOL_FILE_DELIVERED && entry)
             entry->is_delivered = true;

@@ -97,8 +97,9 @@ struct service_message {
     unsigned try_count; /* by its client, and by a node that proposed and spooled it */
     uint32_t nodes;     /* a bit for each node that got it from its sender */
     uint64_t provisional_process; /* that got it in a provisional session, or 0 */
-    bool was_delivered; /* a spool stored it after a device had confirmed the early copy */
-    bool was_degraded;  /* a node spooled or refused it without a quorum */
+    bool was_delivered;   /* a spool stored it after a device had confirmed the early copy */
+    bool was_log_refused; /* in one try */
+    bool was_degraded;    /* a node spooled or refused it without a quorum */
     uint8_t got[SERVICE_DEVICES], copies[SERVICE_DEVICES];
     bool had_carbon[SERVICE_DEVICES];
     uint64_t receipt_session[SERVICE_DEVICES]; /* in which it got a receipt for this; 0: none */

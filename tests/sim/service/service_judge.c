@@ -124,11 +124,13 @@ static bool judge_may_be_unknown(const struct service_device *d,
            (is_new_session && (is_degraded || (first->h_process && !was_h_stored)));
 }
 
-/* The log does not wait for a node's spool, so a sender that changes nodes overtakes it. */
+/* The log does not wait for a node's spool, so a sender that changes nodes overtakes it. Later
+ * messages do not wait for the second try of a refused one. */
 static bool judge_may_be_overtaken(const struct service_message *m,
                                    const struct service_message *later, bool is_early)
 {
-    return (is_early || m->was_degraded) && __builtin_popcount(m->nodes | later->nodes) > 1;
+    return m->was_log_refused ||
+           ((is_early || m->was_degraded) && __builtin_popcount(m->nodes | later->nodes) > 1);
 }
 
 /* Whether threads have hung for about as long as the ordering barrier holds a message behind

@@ -30,9 +30,10 @@ static void log_message(struct service *s, uint64_t index, const Store__MessageP
     SERVICE_TRACE(s, "entry %" PRIu64 ": %s%s%s%s, %s", index, text, spooled ? ", spooled" : "",
                   spooled && spooled->may_be_resent ? ", may be resent" : "",
                   spooled && spooled->is_delivered ? ", delivered" : "", log_outcome(result));
+    struct service_message *m = &s->messages[strtoull(text, NULL, 10)];
+    m->was_log_refused |= result->outcome == STORE__RESULT__OUTCOME__REFUSED;
     if (!spooled)
         return;
-    struct service_message *m = &s->messages[strtoull(text, NULL, 10)];
     m->was_degraded = true;
     m->was_delivered |= spooled->is_delivered != 0;
     m->try_count += spooled->was_proposed != 0;

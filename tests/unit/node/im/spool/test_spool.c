@@ -178,6 +178,7 @@ static enum session_resumed move_after_claim(struct test *t, bool is_confirmed)
     live_send_flush(&s->worker->live_send);
     imcluster_kill(&t->c, N1);
     imclient_resume(&t->b3, &t->c.nodes[N2], &t->b2, h);
+    imcluster_heal(&t->c, N1);
     return t->b3.resumed;
 }
 
