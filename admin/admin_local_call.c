@@ -157,35 +157,55 @@ struct local_event {
     struct message message;
     struct arena arena;
     struct audit_trail_event event;
+    struct audit_queue_waiter waiter;
+    struct loop *home;
+    struct message *recorded;
 };
 
-static void local_event_free(struct message *message)
+static void local_event_end(struct audit_queue_waiter *waiter)
 {
-    struct local_event *event = CONTAINER_OF(message, struct local_event, message);
-    arena_done(&event->arena);
-    free(event);
+    struct local_event *e = CONTAINER_OF(waiter, struct local_event, waiter);
+    if (e->recorded)
+        loop_reply(e->home, e->recorded);
+    arena_done(&e->arena);
+    free(e);
+}
+
+static void local_event_dropped(struct message *message)
+{
+    struct local_event *e = CONTAINER_OF(message, struct local_event, message);
+    log_warn("admin: audit record dropped", LOG_STR("method", e->event.operation),
+             LOG_STR("caller", e->event.caller.name));
+    local_event_end(&e->waiter);
 }
 
 static void local_event_arrived(struct message *message, void *owner)
 {
-    admin_server_record(owner, &CONTAINER_OF(message, struct local_event, message)->event);
-    local_event_free(message);
+    struct local_event *e = CONTAINER_OF(message, struct local_event, message);
+    struct services_context *services = admin_server_services(owner);
+    if (!audit_trail_add_event(services, &e->event) || !e->recorded ||
+        !audit_trail_wait(services, &e->waiter))
+        local_event_end(&e->waiter);
 }
 
-void admin_local_call_record(struct admin_server *server, const struct audit_trail_event *event)
+void admin_local_call_record(struct admin_server *server, const struct audit_trail_event *event,
+                             struct message *recorded)
 {
     struct local_event *e = mem_zeroed(1, sizeof(*e));
     const char **texts[] = {&e->event.operation, &e->event.field, &e->event.value,
                             &e->event.users, &e->event.message};
 
-    e->message = (struct message){.deliver = local_event_arrived, .discard = local_event_free};
+    e->message =
+        (struct message){.deliver = local_event_arrived, .discard = local_event_dropped};
+    e->waiter.done = local_event_end;
+    e->home = loop_current();
+    e->recorded = recorded;
     e->event = *event;
     for (size_t i = 0; i < COUNT_OF(texts); i++)
         if (*texts[i])
             *texts[i] = arena_text(&e->arena, span_text(*texts[i]));
-    if (loop_post(admin_server_loop(server), &e->message) == 0)
-        return;
-    log_warn("admin: audit record dropped", LOG_STR("method", event->operation),
-             LOG_STR("caller", event->caller.name));
-    local_event_free(&e->message);
+    if (recorded) /* the number of waiting requests limits these */
+        loop_reply(admin_server_loop(server), &e->message);
+    else if (loop_post(admin_server_loop(server), &e->message) < 0)
+        local_event_dropped(&e->message);
 }

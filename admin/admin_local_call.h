@@ -52,6 +52,7 @@ void admin_local_call_done(struct admin_local_call *q);
 void admin_local_call_set_address(struct rpc_caller *caller,
                                   const struct sockaddr_storage *peer);
 
-/* Adds a copy of an event to the audit trail, from any thread. */
-void admin_local_call_record(struct admin_server *server,
-                             const struct audit_trail_event *event);
+/* Adds a copy of an event to the audit trail, from any loop. `recorded`, which may be NULL,
+ * returns to that loop when the request may be answered. */
+void admin_local_call_record(struct admin_server *server, const struct audit_trail_event *event,
+                             struct message *recorded);

@@ -57,6 +57,7 @@ struct admin_server {
 
 struct server_call {
     struct read_index_read read;
+    struct audit_queue_waiter audit;
     struct rpc_call *call;
     struct wheel_timer deadline;
     uint64_t began_us;
@@ -148,24 +149,32 @@ static void server_call_release(struct rpc_call *call, enum rpc_status status, v
         server_finish(s);
 }
 
+static void server_call_recorded(struct audit_queue_waiter *waiter)
+{
+    rpc_call_answer(CONTAINER_OF(waiter, struct server_call, audit)->call);
+}
+
+/* Adds the call's audit record, and withholds the answer until that is safe. */
+static bool server_call_withholds(struct rpc_call *call, void *arg)
+{
+    struct admin_server *s = arg;
+    struct server_call *state = call->host_data;
+    /* The forwarding node records what it was allowed to forward. */
+    if (admin_fanout_is_forwarded(call) && rpc_table_allows(call->method, call->caller.role))
+        return false;
+    state->audit.done = server_call_recorded;
+    return audit_trail_add_call(&s->services, call) && call->exchange &&
+           audit_trail_wait(&s->services, &state->audit);
+}
+
 static void server_call_ended(struct rpc_call *call, enum rpc_status status, void *arg)
 {
     struct admin_server *s = arg;
     struct server_call *state = call->host_data;
-    metric_observe(s->seconds, (double)(monoclock_us() - state->began_us) / 1e6);
+    if (rpc_table_allows(call->method, call->caller.role))
+        metric_observe(s->seconds, (double)(monoclock_us() - state->began_us) / 1e6);
     metric_add(server_total(s, call->method, status), 1);
-    if (!admin_fanout_is_forwarded(call)) /* the forwarding node records it */
-        audit_trail_add_call(&s->services, call, status);
     server_call_release(call, status, s);
-}
-
-static void server_call_refused(const struct rpc_method *method,
-                                const struct rpc_caller *caller, enum rpc_status status,
-                                const char *message, void *arg)
-{
-    struct admin_server *s = arg;
-    metric_add(server_total(s, method, status), 1);
-    audit_trail_add(&s->services, method, caller, NULL, status, message);
 }
 
 /* ---- Opening -------------------------------------------------------------------------- */
@@ -281,7 +290,7 @@ int admin_server_open(const struct admin_server_config *config,
         .context = &s->services,
         .began = server_call_began,
         .ended = server_call_ended,
-        .refused = server_call_refused,
+        .withholds = server_call_withholds,
         .holds = server_call_holds,
         .arg = s,
     };
@@ -342,11 +351,6 @@ void admin_server_take(struct admin_server *s, const struct rpc_caller *caller,
         rpc_call_begin(&s->witness_host, caller, x);
     else
         rpc_call_begin(&s->host, caller, x);
-}
-
-void admin_server_record(struct admin_server *s, const struct audit_trail_event *event)
-{
-    audit_trail_add_event(&s->services, event);
 }
 
 /* ---- Closing -------------------------------------------------------------------------- */

@@ -68,7 +68,3 @@ void admin_server_halt(struct admin_server *s);
 
 /* Halts the server if necessary and frees it. Accepts NULL. */
 void admin_server_free(struct admin_server *s);
-
-/* For admin_local_call_record(). Admin loop. */
-struct audit_trail_event;
-void admin_server_record(struct admin_server *s, const struct audit_trail_event *event);

@@ -1,14 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/access/audit_queue.h"
 
+#include <inttypes.h>
+
 #include "admin/access/witness_call.h"
 #include "base/sys/log.h"
+#include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "base/util/container_of.h"
 #include "base/util/mem.h"
 #include "base/util/utf8.h"
 #include "cluster/pki/node_file.h"
 #include "cluster/services/config/node_config.h"
+#include "cluster/services/core/check_report.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/core/services_propose.h"
 #include "cluster/services/core/services_task.h"
@@ -23,6 +27,7 @@ enum {
     QUEUE_RETRY_MS = 500,
     QUEUE_SAVE_MS = 200, /* most records are committed sooner, and never reach the file */
     QUEUE_SAVE_RETRY_MS = 10000,
+    QUEUE_LOSS_SHOWN_MS = 24 * 3600 * 1000,
     /* With a syslog server, each record has two rows. */
     QUEUE_BATCH_RECORDS = OBJECT_BATCH_OPS_FULL / 2,
     QUEUE_BATCH_BYTES = OBJECT_BATCH_SIZE_FULL / 2,
@@ -40,15 +45,76 @@ struct audit_queue {
     struct queue_entry *first, *last;
     size_t count, size;
     size_t flight_count; /* the first records, which are being stored */
-    struct wheel_timer timer, save_timer;
+    /* Records are numbered from 1. Each of these is the last record that ... */
+    uint64_t added;     /* was added */
+    uint64_t safe;      /* is committed or in the file */
+    uint64_t packed;    /* is in the running write */
+    uint64_t tried;     /* was in a write that has ended */
+    uint64_t abandoned; /* was waited for in vain */
+    uint64_t lost_count, lost_ms;
+    TAILQ_HEAD(, audit_queue_waiter) waiters;
+    struct wheel_timer timer, save_timer, wait_timer;
     struct witness_call call;
     struct services_task task;
     struct strbuf file;  /* what is being written; it belongs to the task while that runs */
     bool has_failed;     /* the last write; likewise */
     bool has_saved;      /* the file may have records */
     bool is_initialised; /* until then the data directory must stay empty */
+    bool is_refused;     /* the last attempt to commit has failed */
     bool is_closed;
 };
+
+/* ---- Waiting ---------------------------------------------------------------------------- */
+
+static bool queue_is_hopeless(const struct audit_queue *q, uint64_t number)
+{
+    return number <= q->tried && (q->is_refused || q->is_closed);
+}
+
+static void queue_wake(struct wheel_timer *timer, void *arg)
+{
+    struct audit_queue *q = arg;
+    struct loop *loop = q->services->loop;
+    struct audit_queue_waiter *w = NULL;
+
+    while ((w = TAILQ_FIRST(&q->waiters)) &&
+           (w->number <= q->safe || queue_is_hopeless(q, w->number) ||
+            w->due_ms <= loop_now_ms(loop))) {
+        q->abandoned = MAX(q->abandoned, w->number);
+        TAILQ_REMOVE(&q->waiters, w, entry);
+        w->done(w);
+    }
+    if (w)
+        wheel_set(loop_wheel(loop), timer, w->due_ms);
+    else
+        wheel_cancel(loop_wheel(loop), timer);
+}
+
+static void queue_note_loss(struct audit_queue *q)
+{
+    q->lost_count++;
+    q->lost_ms = monoclock_ms();
+}
+
+void audit_queue_check(const struct audit_queue *q, struct check_report *report)
+{
+    const bool has_lost = q->lost_count && monoclock_ms() - q->lost_ms < QUEUE_LOSS_SHOWN_MS;
+
+    if (has_lost)
+        check_report_add(report, "audit.lost", CHECK_REPORT_WARN,
+                         "look for \"admin: call ended\" in this node's log",
+                         "the audit trail lacks at least %" PRIu64 " of this node's records",
+                         q->lost_count);
+    if (q->abandoned > q->safe)
+        check_report_add(report, "audit.stored", CHECK_REPORT_WARN,
+                         "restore the quorum or repair the disk before you restart this node",
+                         "%" PRIu64 " audit records are only in memory: neither a quorum nor "
+                         "the disk has stored them",
+                         q->abandoned - q->safe);
+    else if (!has_lost)
+        check_report_add(report, "audit.stored", CHECK_REPORT_PASS, NULL,
+                         "the audit records of all answered calls are stored");
+}
 
 /* ---- The file --------------------------------------------------------------------------- */
 
@@ -57,6 +123,7 @@ static bool queue_pack(struct audit_queue *q)
 {
     if ((!q->first && !q->has_saved) || !q->is_initialised)
         return false;
+    q->packed = q->added;
     for (struct queue_entry *e = q->first; e; e = e->next) { /* packed lists concatenate */
         Admin__AuditRecordList list = ADMIN__AUDIT_RECORD_LIST__INIT;
         Admin__AuditRecord *one = &e->record;
@@ -84,28 +151,61 @@ static void queue_schedule(struct audit_queue *q, struct wheel_timer *timer, uin
         loop_timer_after(q->services->loop, timer, delay_ms);
 }
 
-static void queue_written(struct services_task *task)
+static void queue_note_write(struct audit_queue *q)
 {
-    struct audit_queue *q = CONTAINER_OF(task, struct audit_queue, task);
-
     q->has_saved = q->has_failed || q->file.size > 0;
     strbuf_done(&q->file);
+    q->tried = q->packed;
     if (q->has_failed)
         queue_schedule(q, &q->save_timer, QUEUE_SAVE_RETRY_MS);
+    else
+        q->safe = MAX(q->safe, q->packed);
+}
+
+static void queue_written(struct services_task *task);
+
+/* Wakes no waiter. */
+static void queue_start_write(struct audit_queue *q)
+{
+    q->is_initialised = services_context_is_initialised(q->services);
+    if (q->task.is_running) {
+        queue_schedule(q, &q->save_timer, QUEUE_SAVE_MS);
+    } else if (!queue_pack(q)) {
+        q->tried = q->added;
+    } else if (q->is_closed) { /* the loop may end before a task does */
+        queue_write(&q->task);
+        queue_note_write(q);
+    } else if (services_task_start(&q->task, q->services, queue_write, queue_written) < 0) {
+        q->has_failed = true;
+        queue_note_write(q);
+    }
 }
 
 static void queue_save(struct wheel_timer *timer, void *arg)
 {
     struct audit_queue *q = arg;
 
-    q->is_initialised = services_context_is_initialised(q->services);
-    if (q->task.is_running) {
-        queue_schedule(q, timer, QUEUE_SAVE_MS);
-    } else if (queue_pack(q) &&
-               services_task_start(&q->task, q->services, queue_write, queue_written) < 0) {
-        q->has_failed = true;
-        queue_written(&q->task);
-    }
+    (void)timer;
+    queue_start_write(q);
+    queue_wake(&q->wait_timer, q);
+}
+
+/* Writes at once if somebody waits and no commit is in sight. Then wakes the waiters. */
+static void queue_serve_waiters(struct audit_queue *q)
+{
+    const struct audit_queue_waiter *last = TAILQ_TAIL(&q->waiters, entry);
+
+    if (last && last->number > MAX(q->safe, q->tried) && (q->is_refused || q->is_closed))
+        queue_start_write(q);
+    queue_wake(&q->wait_timer, q);
+}
+
+static void queue_written(struct services_task *task)
+{
+    struct audit_queue *q = CONTAINER_OF(task, struct audit_queue, task);
+
+    queue_note_write(q);
+    queue_serve_waiters(q);
 }
 
 static void queue_load(struct audit_queue *q)
@@ -119,11 +219,13 @@ static void queue_load(struct audit_queue *q)
                                  bytes.size, &arena, &message) < 0) {
         log_error("admin: cannot read the waiting audit records",
                   LOG_STR("why", why.size ? why.data : "cluster/" QUEUE_FILE " is damaged"));
+        queue_note_loss(q);
         return;
     }
     const Admin__AuditRecordList *list = (const void *)message;
     for (size_t i = 0; i < list->n_records; i++)
         q->has_saved |= audit_queue_add(q, list->records[i]);
+    q->safe = q->added;
 }
 
 /* ---- Storing ---------------------------------------------------------------------------- */
@@ -143,14 +245,17 @@ static void queue_end_attempt(struct audit_queue *q, bool is_stored)
 {
     if (is_stored) {
         queue_drop_first(q, q->flight_count);
+        q->safe = MAX(q->safe, q->added - q->count);
         if (q->has_saved || q->task.is_running)
             queue_schedule(q, &q->save_timer, QUEUE_SAVE_MS);
         else if (!q->first)
             wheel_cancel(loop_wheel(q->services->loop), &q->save_timer);
     }
     q->flight_count = 0;
+    q->is_refused = !is_stored;
     if (q->first)
         queue_schedule(q, &q->timer, is_stored ? 0 : QUEUE_RETRY_MS);
+    queue_serve_waiters(q);
 }
 
 static void queue_proposed(int rc, const Store__Result *result, void *arg)
@@ -180,7 +285,7 @@ static bool queue_send(struct audit_queue *q, const Admin__AuditRecordList *list
     const struct audit_row_options options = audit_row_options(view);
     for (size_t i = 0; i < list->n_records; i++)
         audit_row_stage(&batch, list->records[i], options);
-    services_propose_for(q->services, object_batch_command(&batch), queue_proposed, q);
+    services_propose_silent(q->services, object_batch_command(&batch), queue_proposed, q);
     return true;
 }
 
@@ -201,14 +306,17 @@ static void queue_flush(struct wheel_timer *timer, void *arg)
     }
     list.records = records;
     list.n_records = q->flight_count;
+    q->is_refused = false;
     if (!queue_send(q, &list))
         queue_end_attempt(q, false);
 }
 
 bool audit_queue_add(struct audit_queue *q, const Admin__AuditRecord *record)
 {
-    if (q->count == AUDIT_QUEUE_RECORDS_MAX || q->size >= AUDIT_QUEUE_BYTES_MAX)
+    if (q->count == AUDIT_QUEUE_RECORDS_MAX || q->size >= AUDIT_QUEUE_BYTES_MAX) {
+        queue_note_loss(q);
         return false;
+    }
     struct queue_entry *e = mem_zeroed(1, sizeof(*e));
     const ProtobufCMessageDescriptor *type = record->base.descriptor;
 
@@ -225,9 +333,33 @@ bool audit_queue_add(struct audit_queue *q, const Admin__AuditRecord *record)
     *(q->first ? &q->last->next : &q->first) = e;
     q->last = e;
     q->count++;
+    q->added++;
     q->size += e->size;
     queue_schedule(q, &q->timer, 0);
     queue_schedule(q, &q->save_timer, QUEUE_SAVE_MS);
+    return true;
+}
+
+bool audit_queue_wait(struct audit_queue *q, struct audit_queue_waiter *waiter)
+{
+    struct loop *loop = q->services->loop;
+
+    if (q->added <= q->safe)
+        return false;
+    if (!q->is_closed)
+        queue_flush(NULL, q);
+    /* After a failed write, the timer is set for much later. */
+    if (q->is_refused || q->is_closed || (!q->task.is_running && q->has_failed))
+        queue_start_write(q);
+    if (q->added <= q->safe || queue_is_hopeless(q, q->added)) {
+        q->abandoned = q->added;
+        return false;
+    }
+    waiter->number = q->added;
+    waiter->due_ms = loop_now_ms(loop) + AUDIT_QUEUE_WAIT_MS;
+    TAILQ_APPEND(&q->waiters, waiter, entry);
+    if (!wheel_is_set(&q->wait_timer))
+        wheel_set(loop_wheel(loop), &q->wait_timer, waiter->due_ms);
     return true;
 }
 
@@ -240,6 +372,7 @@ struct audit_queue *audit_queue_open(struct services_context *services)
     q->services = services;
     q->timer = (struct wheel_timer){.expired = queue_flush, .arg = q};
     q->save_timer = (struct wheel_timer){.expired = queue_save, .arg = q};
+    q->wait_timer = (struct wheel_timer){.expired = queue_wake, .arg = q};
     q->call = (struct witness_call){.services = services, .done = queue_forwarded};
     queue_load(q);
     return q;
@@ -252,6 +385,7 @@ void audit_queue_close(struct audit_queue *q)
     wheel_cancel(loop_wheel(q->services->loop), &q->timer);
     wheel_cancel(loop_wheel(q->services->loop), &q->save_timer);
     queue_flush(NULL, q);
+    queue_serve_waiters(q);
 }
 
 void audit_queue_free(struct audit_queue *q)

@@ -4,7 +4,6 @@
 #include <jansson.h>
 #include <stdio.h>
 
-#include "admin/access/audit_queue.h"
 #include "admin/access/audit_request.h"
 #include "admin/access/audit_summary.h"
 #include "base/event/loop.h"
@@ -21,7 +20,6 @@
 #include "cluster/services/object/audit_row.h"
 #include "cluster/services/object/object_store.h"
 #include "presenced/admin/v1/access.rpc.h"
-#include "presenced/admin/v1/admin.rpc.h"
 #include "proto/rpc/object/kinds_access.h"
 #include "proto/rpc/rpc_message.h"
 #include "replication/replica.h"
@@ -30,8 +28,6 @@ enum {
     AUDIT_ANONYMOUS_STEP_MS = 60000,
     AUDIT_ANONYMOUS_KINDS = 3,
     AUDIT_SUPPRESSED_MS = 600000,
-    AUDIT_IMPORT_MS = 30000, /* the longest that an import's record waits for its last part */
-    AUDIT_IMPORT_USERS_SIZE = 2000,
     AUDIT_PAGE = 100,
     AUDIT_PAGE_MAX = 1000,
     AUDIT_PAGE_BYTES = 512 * 1024,
@@ -50,13 +46,6 @@ struct audit_trail {
     uint64_t anonymous_due_ms[AUDIT_ANONYMOUS_KINDS]; /* when the records so far have drained */
     uint64_t suppressed_count;
     struct wheel_timer suppressed_timer;
-    struct audit_import { /* the parts so far, while the timer is set */
-        struct wheel_timer timer;
-        struct rpc_caller caller;
-        size_t rows;
-        bool is_dry_run;
-        struct strbuf users;
-    } import;
     bool is_closed;
 };
 
@@ -95,16 +84,17 @@ static bool audit_is_wanted(const struct rpc_method *method, const struct rpc_ca
     return audit_trail_covers(method) && (!method->is_piece || status != RPC_STATUS_OK);
 }
 
-/* path and subject are for the log; request is JSON. */
-static void audit_store(struct services_context *services,
+/* path and subject are for the log; request is JSON. Returns whether the answer must wait. */
+static bool audit_store(struct services_context *services,
                         const struct audit_trail_event *event, const char *path,
                         const char *subject, const char *request)
 {
     struct audit_trail *t = services_module_state(services, &audit_trail_module);
-    if (event->caller.role == RPC_ROLE_ANYONE && event->status != RPC_STATUS_OK &&
-        !audit_is_within_rate(t, event->operation)) {
+    const bool is_anonymous_refusal =
+        event->caller.role == RPC_ROLE_ANYONE && event->status != RPC_STATUS_OK;
+    if (is_anonymous_refusal && !audit_is_within_rate(t, event->operation)) {
         metric_add(t->dropped, 1);
-        return;
+        return false;
     }
     CLEANUP(arena_done) struct arena arena = {0};
     audit_record record = ADMIN__AUDIT_RECORD__INIT, *r = &record;
@@ -125,8 +115,10 @@ static void audit_store(struct services_context *services,
              LOG_STR("subject", audit_request_without_userinfo(subject, &arena)),
              LOG_STR("caller", r->caller), LOG_STR("code", r->code),
              LOG_STR("request", r->request), LOG_STR("users", r->users));
-    if (!audit_queue_add(t->queue, r))
-        metric_add(t->dropped, 1);
+    if (audit_queue_add(t->queue, r))
+        return !is_anonymous_refusal;
+    metric_add(t->dropped, 1);
+    return false;
 }
 
 static void audit_store_suppressed(struct wheel_timer *timer, void *arg)
@@ -138,141 +130,73 @@ static void audit_store_suppressed(struct wheel_timer *timer, void *arg)
 
     (void)timer;
     if (t->suppressed_count > 0)
-        audit_store(t->services, &event, event.operation, "",
-                    audit_request_argument(
-                        "count", decimal_text(&arena, t->suppressed_count).ptr, &arena));
+        (void)audit_store(t->services, &event, event.operation, "",
+                          audit_request_argument(
+                              "count", decimal_text(&arena, t->suppressed_count).ptr, &arena));
     t->suppressed_count = 0;
 }
 
-/* Stores the record of a table that came in parts. Takes over the request's reference. */
-static void audit_store_table(struct services_context *services, const char *path,
-                              const struct rpc_caller *caller, const char *users, size_t rows,
-                              json_t *request)
+/* Stores the record of a bulk upload's last part, which describes the whole table. */
+static bool audit_store_upload(struct services_context *services, const struct rpc_call *call,
+                               const Admin__Job *job)
 {
-    const struct audit_trail_event event = {
-        .operation = strrchr(path, '.') + 1, .caller = *caller, .users = users};
+    const Admin__BulkRowsRequest *part = RPC_CALL_REQUEST(call, Admin__BulkRowsRequest);
+    const struct audit_trail_event event = {.operation = strrchr(call->method->path, '.') + 1,
+                                            .caller = call->caller};
+    json_t *columns = json_array();
 
-    (void)json_object_set_new(request, "rows", json_sprintf("(%zu items)", rows));
+    for (size_t i = 0; i < part->n_columns; i++)
+        (void)json_array_append_new(columns, json_string(part->columns[i]));
+    json_t *request = json_pack("{s:s,s:s,s:b,s:o,s:s,s:o}", "job", job->name, "subject",
+                                job->subject, "dryRun", job->dry_run, "columns", columns,
+                                "featureGroupTemplate", job->checkpoint->feature_group_template,
+                                "rows", json_sprintf("(%u items)", job->total));
     CLEANUP(mem_release) char *text = json_dumps(request, JSON_COMPACT);
     json_decref(request);
-    audit_store(services, &event, path, "", text ? text : "");
+    return audit_store(services, &event, call->method->path, "", text ? text : "");
 }
 
-static void audit_store_import(struct wheel_timer *timer, void *arg)
-{
-    struct audit_trail *t = arg;
-    struct audit_import *import = &t->import;
-
-    (void)timer;
-    wheel_cancel(loop_wheel(t->services->loop), &import->timer);
-    audit_store_table(t->services, RPC_PATH(UserService_Import), &import->caller,
-                      import->users.data, import->rows,
-                      json_pack("{s:b}", "isDryRun", import->is_dry_run));
-    import->rows = 0;
-    strbuf_done(&import->users);
-}
-
-/* Each part of an import takes effect, so its record is written even if the last one never
- * comes. Returns whether the call is counted in that record. */
-static bool audit_add_import(struct audit_trail *t, const struct rpc_call *call,
-                             enum rpc_status status)
-{
-    const Admin__ImportUsersRequest *request =
-        RPC_CALL_REQUEST(call, Admin__ImportUsersRequest);
-    struct audit_import *import = &t->import;
-    struct loop *loop = t->services->loop;
-
-    if (wheel_is_set(&import->timer) &&
-        (status != RPC_STATUS_OK || import->is_dry_run != (bool)request->is_dry_run ||
-         strcmp(import->caller.name, call->caller.name) != 0 ||
-         strcmp(import->caller.address, call->caller.address) != 0))
-        audit_store_import(NULL, t);
-    if (status != RPC_STATUS_OK || t->is_closed ||
-        (!request->more && !wheel_is_set(&import->timer)))
-        return false;
-    import->caller = call->caller;
-    import->is_dry_run = request->is_dry_run;
-    import->rows += request->n_rows;
-    if (call->users && import->users.size + strlen(call->users) < AUDIT_IMPORT_USERS_SIZE)
-        strbuf_printf(&import->users, "%s%s", import->users.size ? " " : "", call->users);
-    if (!request->more) {
-        audit_store_import(NULL, t);
-        return true;
-    }
-    log_info("admin: part of an import ended", LOG_STR("caller", call->caller.name),
-             LOG_U64("rows", request->n_rows));
-    if (!wheel_is_set(&import->timer))
-        loop_timer_after(loop, &import->timer, AUDIT_IMPORT_MS);
-    return true;
-}
-
-/* A bulk upload has no effect until its last part queues the job, so only that one is recorded,
- * and any part that another caller adds. Returns whether the call needs no further record. */
-static bool audit_add_upload(struct services_context *services, const struct rpc_call *call)
-{
-    CLEANUP(arena_done) struct arena arena = {0};
-    const Admin__BulkRowsRequest *request = RPC_CALL_REQUEST(call, Admin__BulkRowsRequest);
-    const Admin__Job *job =
-        request->job[0] ? job_store_read(replica_view(services->replica), request->job, &arena)
-                        : NULL;
-
-    if (!job || request->more)
-        return job ? strcmp(job->submitted_by, call->caller.name) == 0
-                   : !request->job[0] && request->more;
-    json_t *columns = json_array();
-    for (size_t i = 0; i < request->n_columns; i++)
-        (void)json_array_append_new(columns, json_string(request->columns[i]));
-    audit_store_table(services, call->method->path, &call->caller, NULL, job->total,
-                      json_pack("{s:s,s:s,s:b,s:o,s:s}", "job", job->name, "subject",
-                                job->subject, "dryRun", job->dry_run, "columns", columns,
-                                "featureGroupTemplate",
-                                job->checkpoint->feature_group_template));
-    return true;
-}
-
-static void audit_add(struct services_context *services, const struct rpc_method *method,
-                      const struct rpc_caller *caller, const ProtobufCMessage *request,
-                      const char *users, enum rpc_status status, const char *message)
-{
-    CLEANUP(arena_done) struct arena arena = {0};
-    if (!audit_is_wanted(method, caller, status))
-        return;
-    const struct audit_trail_event event = {.operation = strrchr(method->path, '.') + 1,
-                                            .caller = *caller,
-                                            .users = users,
-                                            .status = status,
-                                            .message = message};
-    audit_store(services, &event, method->path, audit_request_subject(request),
-                audit_request_text(request, &arena));
-}
-
-void audit_trail_add_event(struct services_context *services,
+bool audit_trail_add_event(struct services_context *services,
                            const struct audit_trail_event *event)
 {
     CLEANUP(arena_done) struct arena arena = {0};
-    audit_store(services, event, event->operation, "",
-                event->field ? audit_request_argument(event->field, event->value, &arena) : "");
+    return audit_store(services, event, event->operation, "",
+                       event->field ? audit_request_argument(event->field, event->value, &arena)
+                                    : "");
 }
 
-void audit_trail_add(struct services_context *services, const struct rpc_method *method,
-                     const struct rpc_caller *caller, const ProtobufCMessage *request,
-                     enum rpc_status status, const char *message)
+bool audit_trail_add_call(struct services_context *services, const struct rpc_call *call)
 {
-    audit_add(services, method, caller, request, NULL, status, message);
+    CLEANUP(arena_done) struct arena arena = {0};
+    const struct rpc_method *method = call->method;
+    const bool is_ok = call->status == RPC_STATUS_OK;
+
+    if (!audit_is_wanted(method, &call->caller, call->status))
+        return call->has_own_record;
+    /* Of an upload, only the last part is recorded, and any part that another caller adds. */
+    if (is_ok && method->in == &admin__bulk_rows_request__descriptor) {
+        const Admin__BulkRowsRequest *part = RPC_CALL_REQUEST(call, Admin__BulkRowsRequest);
+        const Admin__Job *job =
+            job_store_read(replica_view(services->replica), part->job, &arena);
+        if (job && !part->more)
+            return audit_store_upload(services, call, job);
+        if (part->more &&
+            (job ? strcmp(job->submitted_by, call->caller.name) == 0 : !part->job[0]))
+            return false;
+    }
+    const struct audit_trail_event event = {.operation = strrchr(method->path, '.') + 1,
+                                            .caller = call->caller,
+                                            .users = call->users,
+                                            .status = call->status,
+                                            .message = is_ok ? call->warning : call->failure};
+    return audit_store(services, &event, method->path, audit_request_subject(call->request),
+                       audit_request_text(call->request, &arena));
 }
 
-void audit_trail_add_call(struct services_context *services, const struct rpc_call *call,
-                          enum rpc_status status)
+bool audit_trail_wait(struct services_context *services, struct audit_queue_waiter *waiter)
 {
-    const ProtobufCMessageDescriptor *type = call->request ? call->request->descriptor : NULL;
-    if (type == &admin__import_users_request__descriptor &&
-        audit_add_import(services_module_state(services, &audit_trail_module), call, status))
-        return;
-    if (type == &admin__bulk_rows_request__descriptor && status == RPC_STATUS_OK &&
-        audit_add_upload(services, call))
-        return;
-    audit_add(services, call->method, &call->caller, call->request, call->users, status,
-              status == RPC_STATUS_OK ? call->warning : call->failure);
+    const struct audit_trail *t = services_module_state(services, &audit_trail_module);
+    return audit_queue_wait(t->queue, waiter);
 }
 
 /* ---- Searching -------------------------------------------------------------------------- */
@@ -375,7 +299,6 @@ static void *audit_open(struct services_context *services)
     t->services = services;
     t->queue = audit_queue_open(services);
     t->suppressed_timer = (struct wheel_timer){.expired = audit_store_suppressed, .arg = t};
-    t->import.timer = (struct wheel_timer){.expired = audit_store_import, .arg = t};
     t->dropped =
         metric_counter("audit_records_dropped_total", "Audit records that were not stored.");
     return t;
@@ -387,8 +310,6 @@ static void audit_close(void *state)
     t->is_closed = true;
     wheel_cancel(loop_wheel(t->services->loop), &t->suppressed_timer);
     audit_store_suppressed(NULL, t);
-    if (wheel_is_set(&t->import.timer))
-        audit_store_import(NULL, t);
     audit_queue_close(t->queue);
 }
 
@@ -399,10 +320,22 @@ static void audit_free(void *state)
     free(t);
 }
 
+static void audit_check(struct check_report *report)
+{
+    const struct audit_trail *t = services_module_state(report->services, &audit_trail_module);
+    audit_queue_check(t->queue, report);
+}
+
+static const struct check_report_family audit_checks[] = {
+    {.name = "audit", .run = audit_check, .is_on_loop = true}};
+
 static const struct rpc_method audit_methods[] = {
     ADMIN_METHOD(AuditRecordService_List, AUDITOR, audit_list),
 };
 
 const struct services_module audit_trail_module = {SERVICES_METHODS(audit_methods),
-                                                   .open = audit_open, .close = audit_close,
+                                                   SERVICES_CHECKS(audit_checks),
+                                                   .checks_witness = true,
+                                                   .open = audit_open,
+                                                   .close = audit_close,
                                                    .free = audit_free};

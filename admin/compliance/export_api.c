@@ -186,11 +186,12 @@ static void export_session_send(struct rpc_call *call, struct export_session *s)
     const bool is_last = !s->is_running && size < 0 && errno == EAGAIN;
 
     if (is_last)
-        audit_trail_add_event(s->work.services, &(struct audit_trail_event){
-                                                    .operation = "ComplianceService/ReadExport",
-                                                    .caller = call->caller,
-                                                    .field = "manifestSha256",
-                                                    .value = s->run.manifest_hash});
+        call->has_own_record = audit_trail_add_event(
+            s->work.services,
+            &(struct audit_trail_event){.operation = "ComplianceService/ReadExport",
+                                        .caller = call->caller,
+                                        .field = "manifestSha256",
+                                        .value = s->run.manifest_hash});
     export_session_answer(call, s, span_of(bytes, size > 0 ? (size_t)size : 0), is_last);
     if (is_last)
         export_session_end(s);

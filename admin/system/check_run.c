@@ -443,12 +443,14 @@ static const struct check_report_family families[] = {
 enum { FAMILY_COUNT = COUNT_OF(families) };
 
 /* The nth part of a family, those of the modules last; NULL after the last. */
-static const struct check_report_family *check_part_at(size_t n)
+static const struct check_report_family *check_part_at(size_t n, bool is_witness)
 {
     if (n < FAMILY_COUNT)
         return &families[n];
     n -= FAMILY_COUNT;
     for (size_t i = 0; services_module_at(i); i++) {
+        if (is_witness && !services_module_at(i)->checks_witness)
+            continue;
         if (n < services_module_at(i)->check_count)
             return &services_module_at(i)->checks[n];
         n -= services_module_at(i)->check_count;
@@ -482,10 +484,10 @@ check_run_set check_run_cluster_wide(void)
 
 static void check_run_those(struct check_run *run, bool is_on_loop)
 {
-    const bool has_directory =
-        run->domain && run->report.services->node->role == NODE_CONFIG_FULL;
+    const bool is_witness = run->report.services->node->role == NODE_CONFIG_WITNESS;
     const struct check_report_family *part = NULL;
-    for (size_t i = 0; (part = check_part_at(i)) && (i < FAMILY_COUNT || has_directory); i++) {
+    for (size_t i = 0;
+         (part = check_part_at(i, is_witness)) && (i < FAMILY_COUNT || run->domain); i++) {
         assert(check_run_family(part->name)); /* add it to check_family.h */
         if (part->is_on_loop == is_on_loop && (run->families & check_run_family(part->name)))
             part->run(&run->report);

@@ -2,6 +2,7 @@
 #include "node/web/web_audit.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "admin/admin_local_call.h"
 #include "base/util/utf8.h"
@@ -21,4 +22,16 @@ struct rpc_caller web_audit_caller(struct httpd_request *request, const char *ti
     utf8_repair(caller.name);
     admin_local_call_set_address(&caller, &request->peer);
     return caller;
+}
+
+/* The loop stops only after the last request was replied to. */
+static void web_audit_discarded(struct message *recorded)
+{
+    (void)recorded;
+    abort();
+}
+
+struct message web_audit_message(void (*reply)(struct message *recorded, void *owner))
+{
+    return (struct message){.deliver = reply, .discard = web_audit_discarded};
 }

@@ -136,6 +136,60 @@ static const char *call_read(struct rpc_call *call, const struct http_msg *m,
     return unpacked < 0 ? "the message does not match the method's request type" : NULL;
 }
 
+static struct rpc_call *call_alloc(const struct rpc_host *host, const struct rpc_caller *caller,
+                                   const struct rpc_method *method, struct http_exchange *x)
+{
+    struct rpc_call *call = mem_zeroed(1, sizeof(*call));
+    call->host = host;
+    call->method = method;
+    call->caller = *caller;
+    call->exchange = x;
+    call->timeout_ms = rpc_call_timeout_parse(http_msg_find(&x->request, "grpc-timeout"));
+    return call;
+}
+
+static void call_free(struct rpc_call *call)
+{
+    arena_wipe(&call->arena); /* a request may have held a password */
+    rpc_frame_reader_done(&call->reader);
+    strbuf_done(&call->response);
+    free(call);
+}
+
+void rpc_call_answer(struct rpc_call *call)
+{
+    if (call->exchange && call->response.size > 0) {
+        call_head(call->exchange);
+        http_msg_body(call->exchange, strbuf_span(&call->response));
+    }
+    struct http_exchange *x = STEAL(call->exchange);
+    if (x) {
+        x->user = NULL;
+        call_answer(x, call->status, call->failure, call->hint);
+    }
+    if (call->host->ended)
+        call->host->ended(call, call->status, call->host->arg);
+    call->is_withheld = false;
+    if (!call->is_reading)
+        call_free(call);
+}
+
+static void call_end(struct rpc_call *call, enum rpc_status status, const char *message,
+                     const char *hint)
+{
+    const struct rpc_host *host = call->host;
+
+    if (call->exchange)
+        call->status = status;
+    call->failure = message ? rpc_call_text(call, message) : NULL;
+    call->hint = hint ? rpc_call_text(call, hint) : NULL;
+    call->gone = NULL;
+    call->is_over = true;
+    call->is_withheld = host->withholds && host->withholds(call, host->arg);
+    if (!call->is_withheld)
+        rpc_call_answer(call);
+}
+
 /* method is NULL if it is unknown. Only callers with at least the viewer role learn that a
  * method does not exist. */
 static void call_refuse_role(const struct rpc_host *host, const struct rpc_caller *caller,
@@ -156,9 +210,14 @@ static void call_refuse_role(const struct rpc_host *host, const struct rpc_calle
                        caller->refusal[0] ? caller->refusal
                                           : "no client certificate or token was presented");
     }
-    if (method && host->refused)
-        host->refused(method, caller, status, message, host->arg);
-    call_answer(x, status, message, caller->refusal[0] ? NULL : hint);
+    if (!method || !host->withholds) {
+        call_answer(x, status, message, caller->refusal[0] ? NULL : hint);
+        return;
+    }
+    struct rpc_call *call = x->user = call_alloc(host, caller, method, x);
+    if (host->began)
+        host->began(call, host->arg);
+    call_end(call, status, message, caller->refusal[0] ? NULL : hint);
 }
 
 static const struct rpc_method *call_admit(const struct rpc_host *host,
@@ -184,13 +243,6 @@ static const struct rpc_method *call_admit(const struct rpc_host *host,
     return NULL;
 }
 
-static void call_free(struct rpc_call *call)
-{
-    arena_wipe(&call->arena); /* a request may have held a password */
-    rpc_frame_reader_done(&call->reader);
-    free(call);
-}
-
 /* Returns NULL if the request was refused. */
 static struct rpc_call *call_new(const struct rpc_host *host, const struct rpc_caller *caller,
                                  struct http_exchange *x)
@@ -199,15 +251,7 @@ static struct rpc_call *call_new(const struct rpc_host *host, const struct rpc_c
     if (!call_is_grpc(x))
         return NULL;
     const struct rpc_method *method = call_admit(host, caller, x);
-    if (!method)
-        return NULL;
-    struct rpc_call *call = mem_zeroed(1, sizeof(*call));
-    call->host = host;
-    call->method = method;
-    call->caller = *caller;
-    call->exchange = x;
-    call->timeout_ms = rpc_call_timeout_parse(http_msg_find(&x->request, "grpc-timeout"));
-    return call;
+    return method ? call_alloc(host, caller, method, x) : NULL;
 }
 
 /* Gives the names in a request's `fields` their .proto spelling, so that handlers and the audit
@@ -303,7 +347,7 @@ static bool call_read_on(struct rpc_call *call, bool is_end)
 void rpc_call_received(struct http_exchange *x, struct span bytes)
 {
     struct rpc_call *call = x->user;
-    if (!call)
+    if (!call || call->is_over)
         return;
     /* Release the window at once, because a message may be larger than the window. The message
      * size limit bounds the buffered data. */
@@ -313,7 +357,7 @@ void rpc_call_received(struct http_exchange *x, struct span bytes)
     while (call_read_on(call, span_is_none(bytes)))
         ;
     call->is_reading = false;
-    if (call->is_over)
+    if (call->is_over && !call->is_withheld)
         call_free(call);
 }
 
@@ -353,7 +397,7 @@ void rpc_call_cancelled(struct http_exchange *x)
 
 void rpc_call_expire(struct rpc_call *call)
 {
-    if (!call->exchange)
+    if (!call->exchange || call->is_over)
         return;
     struct http_exchange *x = call->exchange;
     call->status = RPC_STATUS_DEADLINE_EXCEEDED;
@@ -401,24 +445,6 @@ void rpc_call_send(struct rpc_call *call, const ProtobufCMessage *message)
     http_msg_body(call->exchange, strbuf_span(&frame));
 }
 
-static void call_end(struct rpc_call *call, enum rpc_status status, const char *message,
-                     const char *hint)
-{
-    struct http_exchange *x = call->exchange;
-    if (x) {
-        x->user = NULL;
-        call->exchange = NULL;
-        call->status = status;
-        call_answer(x, status, message, hint);
-    }
-    call->failure = message;
-    if (call->host->ended)
-        call->host->ended(call, call->status, call->host->arg);
-    call->is_over = true;
-    if (!call->is_reading)
-        call_free(call);
-}
-
 /* Whether the answer may be wrong because a read has failed. Diagnosis must go on, and so must
  * what has nothing to do with the state. */
 static bool call_is_doubtful(const struct rpc_call *call)
@@ -436,8 +462,9 @@ void rpc_call_finish(struct rpc_call *call, const ProtobufCMessage *message)
         call_end(call, RPC_STATUS_DATA_LOSS, FAILED_READ_TEXT, "presencectl cluster status");
         return;
     }
-    if (message)
-        rpc_call_send(call, message);
+    assert(!message || message->descriptor == call->method->out);
+    if (message && call->exchange)
+        rpc_message_pack_frame(message, &call->response);
     call_end(call, RPC_STATUS_OK, NULL, NULL);
 }
 

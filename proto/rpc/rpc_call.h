@@ -14,6 +14,7 @@
 #include <stdint.h>
 
 #include "base/util/arena.h"
+#include "base/util/strbuf.h"
 #include "proto/http/http_msg.h"
 #include "proto/rpc/rpc_frame.h"
 #include "proto/rpc/rpc_status.h"
@@ -41,9 +42,10 @@ struct rpc_host {
      * invalid after ended(). */
     void (*began)(struct rpc_call *call, void *arg);
     void (*ended)(struct rpc_call *call, enum rpc_status status, void *arg);
-    /* The caller lacks the method's role, so no handler runs. May be NULL. */
-    void (*refused)(const struct rpc_method *method, const struct rpc_caller *caller,
-                    enum rpc_status status, const char *message, void *arg);
+    /* Called when the outcome is known, before anything of a unary answer is sent. Returns true
+     * to withhold the answer until rpc_call_answer(). A host with this hook gets all three also
+     * for a call that is refused for its role, which has no request. May be NULL. */
+    bool (*withholds)(struct rpc_call *call, void *arg);
     /* Returns true to delay a call before its handler runs; rpc_call_continue() then resumes
      * it. Not called for client streams. May be NULL. */
     bool (*holds)(struct rpc_call *call, void *arg);
@@ -57,8 +59,8 @@ struct rpc_call {
     struct rpc_caller caller;
     struct http_exchange *exchange;  /* NULL: the client is gone */
     uint64_t timeout_ms;             /* requested by the client; 0: none */
-    enum rpc_status status;          /* the status that was sent */
-    const char *failure;             /* during ended(): the error message, or NULL */
+    enum rpc_status status;          /* the status of the answer */
+    const char *failure;             /* once it has ended: the error, or NULL */
     struct arena arena;              /* freed with the call */
     const ProtobufCMessage *request; /* in the arena; NULL for a client stream */
     void *user;                      /* the handler's */
@@ -67,7 +69,11 @@ struct rpc_call {
     void *precondition;              /* for its next proposal; NULL: none */
     void *host_data;                 /* the host's */
     struct rpc_frame_reader reader;  /* for a client stream */
+    struct strbuf response;          /* the last frame, until it is sent */
+    const char *hint;                /* likewise */
     bool is_reading, is_over;        /* ended while reading: freed afterwards */
+    bool is_withheld;                /* over, but not answered yet */
+    bool has_own_record;             /* its handler has added an audit record */
     /* Set by long-running handlers; called when the client is gone. */
     void (*gone)(struct rpc_call *call);
 };
@@ -78,6 +84,9 @@ void rpc_call_begin(const struct rpc_host *host, const struct rpc_caller *caller
 
 /* Resumes a call that the host delayed. */
 void rpc_call_continue(struct rpc_call *call);
+
+/* Sends an answer that the host withheld, and frees the call. */
+void rpc_call_answer(struct rpc_call *call);
 
 /* Call from http_msg_events.opened: starts a client-streaming call and returns true. For other
  * calls it returns false, and rpc_call_begin() follows when the request is complete. */

@@ -390,7 +390,8 @@ def the_trail_is_exported_as_sentences():
         == ["added the domain example.org", "started an import of 1100 users from many.csv"],
         rows,
     )
-    expect(rows[2]["summary"] == "imported a list of 2100 users (dry run)", rows)
+    parts = [f"imported a list of {count} users (dry run)" for count in (100, 500, 500, 500, 500)]
+    expect([row["summary"] for row in rows[2:7]] == parts, rows)
     lines = n1().ctl("audit", "--since", since, "--format", "jsonl").stdout.splitlines()
     expect([json.loads(line)["name"] for line in lines] == [row["id"] for row in rows], lines)
     earlier = n1().ctl("audit", "--until", since, "--format", "jsonl").stdout.splitlines()

@@ -49,8 +49,8 @@ struct check_report {
     void (*released)(struct check_report *report); /* the last hold has ended */
 };
 
-/* A module's family runs only on a full node of an initialised cluster. Families may share a
- * name. */
+/* A module's family runs only in an initialised cluster, and by default not on a witness.
+ * Families may share a name. */
 struct check_report_family {
     const char *name;
     void (*run)(struct check_report *report);

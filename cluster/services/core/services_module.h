@@ -23,6 +23,7 @@ struct services_module {
     size_t hook_count;
     const struct check_report_family *checks;
     size_t check_count;
+    bool checks_witness; /* the checks run on a witness too */
     const struct job_type *const *job_types;
     size_t job_type_count;
     /* Called before the admin loop runs; may set timers on that loop. Returns the module's

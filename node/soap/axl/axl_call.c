@@ -13,6 +13,7 @@
 #include "base/util/err.h"
 #include "base/util/hex.h"
 #include "base/util/mem.h"
+#include "node/web/web_audit.h"
 #include "proto/rpc/rpc_notice.h"
 #include "replication/replica.h"
 
@@ -117,33 +118,38 @@ bool axl_call_is_target(const char *target, const char *name, const char *uuid)
 
 /* ---- The reply -------------------------------------------------------------------------- */
 
-static void axl_audit(const struct axl_call *call, int status, const char *reason)
+static void axl_reply(struct message *recorded, void *owner)
+{
+    struct axl_call *call = CONTAINER_OF(recorded, struct axl_call, recorded);
+    (void)owner;
+    httpd_reply(call->request, call->status, soap_envelope_content_type(call->envelope.version),
+                xml_builder_finish(&call->out));
+    xml_builder_done(&call->out);
+    admin_local_call_done(&call->inquiry);
+    arena_done(&call->reply_arena);
+    free(call);
+}
+
+static void axl_send(struct axl_call *call, int status, const char *reason)
 {
     struct audit_trail_event event = {.operation = call->audited_operation,
                                       .caller = call->inquiry.caller,
                                       .field = call->audited_field,
                                       .value = call->audited_value,
                                       .message = reason};
-    if (!event.operation)
+    call->status = status;
+    call->recorded = web_audit_message(axl_reply);
+    if (!event.operation) {
+        axl_reply(&call->recorded, NULL);
         return;
+    }
     if (status == 401)
         event.status = RPC_STATUS_UNAUTHENTICATED;
     else if (status == 403 || (status != 200 && event.caller.role < RPC_ROLE_HELPDESK))
         event.status = RPC_STATUS_PERMISSION_DENIED;
     else if (status != 200)
         event.status = RPC_STATUS_UNKNOWN;
-    admin_local_call_record(call->context->admin, &event);
-}
-
-static void axl_send(struct axl_call *call, int status, const char *reason)
-{
-    axl_audit(call, status, reason);
-    httpd_reply(call->request, status, soap_envelope_content_type(call->envelope.version),
-                xml_builder_finish(&call->out));
-    xml_builder_done(&call->out);
-    admin_local_call_done(&call->inquiry);
-    arena_done(&call->reply_arena);
-    free(call);
+    admin_local_call_record(call->context->admin, &event, &call->recorded);
 }
 
 static void axl_send_fault(struct axl_call *call, int status, enum soap_envelope_fault fault,

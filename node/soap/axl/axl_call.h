@@ -46,6 +46,8 @@ struct axl_call {
     struct xml_builder out;
     /* If set, the reply adds an audit record. Calls of the admin API have their own. */
     const char *audited_operation, *audited_field, *audited_value;
+    struct message recorded; /* sends the reply */
+    int status;              /* of the reply */
 
     struct arena reply_arena;
     const ProtobufCMessageDescriptor *reply_type;

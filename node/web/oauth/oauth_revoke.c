@@ -7,6 +7,7 @@
 #include "admin/admin_local_call.h"
 #include "base/sys/log.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "cluster/services/directory/directory_home.h"
 #include "cluster/services/grant/grant_revocation.h"
 #include "node/web/oauth/oauth_call.h"
@@ -51,9 +52,36 @@ void oauth_revoke_token(struct httpd_request *request)
 
 /* ---- All tokens of a user --------------------------------------------------------------- */
 
-static void revoke_user_audit(struct oauth_call *call, enum rpc_status status,
-                              const char *reason)
+struct revoke_answer {
+    struct message recorded;
+    struct oauth_call *call;
+    int status;
+    const char *error, *description; /* unless the status is 200 */
+};
+
+static void revoke_user_answer(struct message *recorded, void *owner)
 {
+    const struct revoke_answer *answer = CONTAINER_OF(recorded, struct revoke_answer, recorded);
+    struct oauth_call *call = answer->call;
+    (void)owner;
+    if (answer->status != 200) {
+        oauth_call_fail(call, answer->status, answer->error, answer->description);
+        return;
+    }
+    const char *client_id = oauth_call_parameter(call, "client_id");
+    json_t *clients =
+        client_id[0] ? json_pack("[{s:s}]", "client_id", client_id) : json_array();
+    oauth_call_reply(call, 200,
+                     json_pack("{s:{s:s,s:s,s:o}}", "revoked_tokens", "status", "success",
+                               "user_id", call->token.account.directory.user_id,
+                               "clientID_tokens", clients));
+}
+
+/* Sends the answer, unless that is NULL, once the record is safe. */
+static void revoke_user_audit(struct oauth_call *call, enum rpc_status status,
+                              const char *reason, const struct revoke_answer *answer)
+{
+    struct revoke_answer *copy = answer ? arena_zeroed(call->arena, sizeof(*copy)) : NULL;
     struct audit_trail_event event = {.operation = "OAuth/revoke",
                                       .caller =
                                           web_audit_caller(call->http, "application user"),
@@ -64,19 +92,17 @@ static void revoke_user_audit(struct oauth_call *call, enum rpc_status status,
                                       .message = reason};
     if (status != RPC_STATUS_UNAUTHENTICATED)
         event.caller.role = RPC_ROLE_UNSET; /* not rate-limited */
-    admin_local_call_record(call->web->admin, &event);
+    if (copy) {
+        *copy = *answer;
+        copy->call = call;
+        copy->recorded = web_audit_message(revoke_user_answer);
+    }
+    admin_local_call_record(call->web->admin, &event, copy ? &copy->recorded : NULL);
 }
 
 static void revoke_user_done(struct oauth_call *call)
 {
-    revoke_user_audit(call, RPC_STATUS_OK, NULL);
-    const char *client_id = oauth_call_parameter(call, "client_id");
-    json_t *clients =
-        client_id[0] ? json_pack("[{s:s}]", "client_id", client_id) : json_array();
-    oauth_call_reply(call, 200,
-                     json_pack("{s:{s:s,s:s,s:o}}", "revoked_tokens", "status", "success",
-                               "user_id", call->token.account.directory.user_id,
-                               "clientID_tokens", clients));
+    revoke_user_audit(call, RPC_STATUS_OK, NULL, &(struct revoke_answer){.status = 200});
 }
 
 static void revoke_user_checked(const struct auth_result *result, void *arg)
@@ -88,11 +114,14 @@ static void revoke_user_checked(const struct auth_result *result, void *arg)
     const char *client_id = oauth_call_parameter(call, "client_id");
     if (result->verdict != AUTH_ACCEPTED) {
         if (http_msg_find(&call->http->message, "authorization").size > 0)
-            revoke_user_audit(call, RPC_STATUS_UNAUTHENTICATED, result->reason);
+            revoke_user_audit(call, RPC_STATUS_UNAUTHENTICATED, result->reason, NULL);
         oauth_call_refuse(call, result, "access_denied");
     } else if (!result->account->has_axl_role) {
-        revoke_user_audit(call, RPC_STATUS_PERMISSION_DENIED, "the role axl is needed");
-        oauth_call_fail(call, 403, "access_denied", "The application user needs the role axl");
+        revoke_user_audit(
+            call, RPC_STATUS_PERMISSION_DENIED, "the role axl is needed",
+            &(struct revoke_answer){.status = 403,
+                                    .error = "access_denied",
+                                    .description = "The application user needs the role axl"});
     } else if (user_id.size == 0 || call->bad_parameter ||
                strlen(client_id) > OBJECT_TEXT_MAX) {
         oauth_call_fail(call, 400, "invalid_request",
@@ -105,9 +134,11 @@ static void revoke_user_checked(const struct auth_result *result, void *arg)
                 ? directory_home_text(&home, call->arena)
                 : NULL;
         revoke_user_audit(call, RPC_STATUS_NOT_FOUND,
-                          elsewhere ? elsewhere : "there is no such user");
-        oauth_call_fail(call, 404, "invalid_request",
-                        elsewhere ? elsewhere : "There is no such user");
+                          elsewhere ? elsewhere : "there is no such user",
+                          &(struct revoke_answer){
+                              .status = 404,
+                              .error = "invalid_request",
+                              .description = elsewhere ? elsewhere : "There is no such user"});
     } else {
         log_info("oauth: revoking tokens", LOG_STR("user", user->name),
                  LOG_STR("client", client_id), LOG_STR("by", result->user));

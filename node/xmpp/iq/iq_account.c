@@ -33,15 +33,17 @@
 
 /* A password change in progress:
  *
- *     account_change_start -> account_change_work (pool) -> account_change_derived -> put
+ *     account_change_start -> account_change_work (pool) -> account_change_derived
+ *         -> the audit record (admin loop) -> account_change_recorded -> put
  *
- * After iq_account_cancel(), account_change_derived() only frees it. */
+ * After iq_account_cancel(), the next step only frees it. */
 struct iq_account_change {
     struct pool_job job;
 
     struct xmpp_session *xmpp; /* originating loop only; NULL: cancelled */
     uint64_t n;
     struct strbuf ticket;
+    bool is_audited;
 
     uint32_t iterations; /* the pool owns this and the following fields until the job returns */
     uint8_t salts[VERIFIER_RECORD_SALTS_SIZE];
@@ -96,7 +98,7 @@ static void account_change_fail(const struct iq_account_change *change,
 /* Writes the log line and the audit record of a change. Refusals count as those of an
  * unauthenticated caller, whose records are rate-limited. */
 static void account_audit(const struct xmpp_session *f, enum rpc_status status,
-                          const char *message)
+                          const char *message, struct message *recorded)
 {
     const enum rpc_role role =
         status == RPC_STATUS_PERMISSION_DENIED ? RPC_ROLE_ANYONE : RPC_ROLE_UNSET;
@@ -106,14 +108,17 @@ static void account_audit(const struct xmpp_session *f, enum rpc_status status,
                                             .status = status,
                                             .message = message};
     if (f->admin)
-        admin_local_call_record(f->admin, &event);
+        admin_local_call_record(f->admin, &event, recorded);
+    else if (recorded)
+        loop_reply(im_worker_loop(f->worker), recorded);
 }
 
 static void account_change_done(struct session *s, struct span ticket, int rc,
                                 const Store__Result *result)
 {
     if (!xmpp_iq_is_done(rc, result) && s->frontend)
-        account_audit(s->arg, RPC_STATUS_ABORTED, "the store did not take the new password");
+        account_audit(s->arg, RPC_STATUS_ABORTED, "the store did not take the new password",
+                      NULL);
     xmpp_iq_done(s, ticket, rc, result);
 }
 
@@ -127,8 +132,6 @@ static void account_change_put(struct iq_account_change *change)
     put.user = arena_text(&arena, session_user(s));
     put.verifiers = change->set.pointers;
     put.n_verifiers = change->set.count;
-    /* Before the commit, because a session that ends meanwhile gets no result. */
-    account_audit(change->xmpp, RPC_STATUS_OK, NULL);
     session_put_user(s, change->n, &put, strbuf_span(&change->ticket), account_change_done);
 }
 
@@ -142,8 +145,21 @@ static void account_change_refuse_old(const struct iq_account_change *change)
 {
     const struct xmpp_session *f = change->xmpp;
     auth_penalty_failed(f->penalty, span_text(f->user), &f->peer, account_now_ms(f));
-    account_audit(f, RPC_STATUS_PERMISSION_DENIED, "the current password is wrong");
+    account_audit(f, RPC_STATUS_PERMISSION_DENIED, "the current password is wrong", NULL);
     account_change_fail(change, STANZA_ERROR_NOT_AUTHORIZED);
+}
+
+static void account_change_recorded(struct message *message, void *owner)
+{
+    struct iq_account_change *change =
+        CONTAINER_OF(message, struct iq_account_change, job.done);
+    (void)owner;
+
+    if (change->xmpp) {
+        change->xmpp->account_change = NULL;
+        account_change_put(change);
+    }
+    account_change_free(change);
 }
 
 static void account_change_derived(struct message *message, void *owner)
@@ -152,14 +168,19 @@ static void account_change_derived(struct message *message, void *owner)
         CONTAINER_OF(message, struct iq_account_change, job.done);
     (void)owner;
 
+    if (change->xmpp && !change->is_old_wrong && change->rc >= 0) {
+        /* Before the commit, because a session that ends meanwhile gets no result. */
+        change->is_audited = true;
+        message->deliver = account_change_recorded;
+        account_audit(change->xmpp, RPC_STATUS_OK, NULL, message);
+        return;
+    }
     if (change->xmpp) {
         change->xmpp->account_change = NULL;
         if (change->is_old_wrong)
             account_change_refuse_old(change);
-        else if (change->rc < 0) /* SASLprep rejects the password, or it is too long */
+        else /* SASLprep rejects the password, or it is too long */
             account_change_fail(change, STANZA_ERROR_NOT_ACCEPTABLE);
-        else
-            account_change_put(change);
     }
     account_change_free(change);
 }
@@ -180,7 +201,7 @@ static struct span account_local(const struct xmpp_session *f)
 static void account_refuse(const struct xmpp_iq *iq, enum stanza_error_condition condition,
                            const char *text, const char *audit_message)
 {
-    account_audit(iq->xmpp, RPC_STATUS_PERMISSION_DENIED, audit_message);
+    account_audit(iq->xmpp, RPC_STATUS_PERMISSION_DENIED, audit_message, NULL);
     xmpp_iq_fail_with(iq, stanza_error_node(iq->arena, condition, text));
 }
 
@@ -200,7 +221,7 @@ static void account_ask_for_password(const struct xmpp_iq *iq)
 
     xml_node_add(reply, register_stanza_change_form(iq->arena, account_local(f)));
     xml_node_add(reply, stanza_error_node(iq->arena, STANZA_ERROR_NOT_AUTHORIZED, text));
-    account_audit(f, RPC_STATUS_PERMISSION_DENIED, "the login did not use the password");
+    account_audit(f, RPC_STATUS_PERMISSION_DENIED, "the login did not use the password", NULL);
     xmpp_iq_write(iq, reply);
     session_handled(f->session, iq->n);
     if (!is_fast)
@@ -294,6 +315,8 @@ void iq_account_cancel(struct xmpp_session *f, bool has_session)
     if (!change)
         return;
     f->account_change = NULL;
+    if (change->is_audited && f->session)
+        account_audit(f, RPC_STATUS_ABORTED, "the stream ended before the change", NULL);
     if (has_session)
         account_change_fail(change, STANZA_ERROR_RESOURCE_CONSTRAINT);
     change->xmpp = NULL;

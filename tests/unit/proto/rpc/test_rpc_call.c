@@ -257,6 +257,43 @@ static void a_held_call_goes_on_when_it_may(void **state)
     }
 }
 
+static bool host_withholds(struct rpc_call *call, void *arg)
+{
+    return host_holds(call, arg);
+}
+
+static void a_withheld_answer_is_sent_when_it_may(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *name, *path;
+        bool has_gone;
+        enum rpc_status status;
+    } rows[] = {
+        {"a response", "/t/Open", false, RPC_STATUS_OK},
+        {"a refusal for the role", "/t/Admin", false, RPC_STATUS_PERMISSION_DENIED},
+        {"the client leaves meanwhile", "/t/Open", true, RPC_STATUS_CANCELLED},
+    };
+    const struct rpc_host withholding = {
+        .table = &table, .ended = host_ended, .withholds = host_withholds};
+    const struct rpc_caller caller = {.role = RPC_ROLE_VIEWER};
+    for (size_t i = 0; i < COUNT_OF(rows); i++) {
+        struct fake f;
+        fake_fill(&f, "POST", rows[i].path, GRPC, "trailers");
+        strbuf_add(&f.x.request.body, SPAN("\0\0\0\0\0"));
+        rpc_call_begin(&withholding, &caller, &f.x);
+        rpc_call_expire(kept);
+        if (f.is_over || f.x.is_head_sent)
+            fail_msg("%s: sent too early", rows[i].name);
+        if (rows[i].has_gone)
+            rpc_call_cancelled(&f.x);
+        rpc_call_answer(kept);
+        assert_int_equal(f.is_over, !rows[i].has_gone);
+        assert_int_equal(ended, rows[i].status);
+        fake_done(&f);
+    }
+}
+
 static void timeouts_parse(void **state)
 {
     (void)state;
@@ -274,7 +311,7 @@ static void timeouts_parse(void **state)
 
 int main(void)
 {
-    struct CMUnitTest tests[COUNT_OF(cases) + 5];
+    struct CMUnitTest tests[COUNT_OF(cases) + 6];
     for (size_t i = 0; i < COUNT_OF(cases); i++)
         tests[i] = (struct CMUnitTest){.name = cases[i].name,
                                        .test_func = call_case_holds,
@@ -284,6 +321,7 @@ int main(void)
         cmocka_unit_test(a_deadline_answers_at_once),
         cmocka_unit_test(a_stream_ends_when_its_client_goes),
         cmocka_unit_test(a_held_call_goes_on_when_it_may),
+        cmocka_unit_test(a_withheld_answer_is_sent_when_it_may),
         cmocka_unit_test(timeouts_parse),
     };
     memcpy(tests + COUNT_OF(cases), more, sizeof(more));
