@@ -113,6 +113,7 @@ static const struct summary_row summary_rows[] = {
     {"IlsClusterService/Remove", NULL, "remove", "removed", " the ILS cluster[ {name}]"},
     {"IlsClusterService/Sync", NULL, "sync", "synced", " with the ILS network"},
     {"JobService/Cancel", NULL, "cancel", "cancelled", " the job[ {name}]"},
+    {"JobService/Undo", NULL, "start", "started", " to undo the job[ {name}]"},
     {"LdapService/CancelSync", NULL, "cancel", "cancelled",
      " the sync of the LDAP directory[ {name}]"},
     {"LdapService/PreviewChange", NULL, "try", "tried", " new LDAP filters or search bases"},

@@ -15,6 +15,7 @@
 #include "replication/read/read.h"
 #include "replication/read/read_address.h"
 #include "replication/read/read_node.h"
+#include "replication/read/read_roster.h"
 #include "replication/read/read_source.h"
 #include "replication/read/routing.h"
 
@@ -73,6 +74,7 @@ struct contacts_item {
     /* In a migration: the digests of the source's nickname, and then of its groups. */
     Store__SourceRow *known;
     bool was_migrated, is_known_changed;
+    Admin__JobChange *change; /* NULL until a row changes the item */
 };
 
 /* The bare JID for an ID and a domain, or NULL. The ID is the JID's local part, or else the
@@ -239,6 +241,31 @@ static bool contacts_follow(struct job_run *run, struct job_item line,
     return verdict == READ_SOURCE_TAKE;
 }
 
+/* The journal has one entry for all rows of a step that change the item. */
+static Admin__JobChange *contacts_journal(struct job_run *run, struct contacts_item *item)
+{
+    if (item->change)
+        return item->change;
+    Admin__JobChange *change = item->change = job_journal_add(
+        &run->journal, JOB_JOURNAL_KIND(CONTACT), item->set.user, &run->scratch);
+    change->contact = item->set.contact;
+    change->former_text = change->text = item->set.name;
+    change->groups = item->groups + item->set.n_groups; /* new ones are appended */
+    change->was_listed = item->is_listed;
+    change->was_asked = item->is_asked;
+    return change;
+}
+
+static void contacts_journal_subscription(struct job_run *run, Admin__JobChange *change)
+{
+    READ_OWNED Store__RosterRow *theirs = NULL;
+    const int rc = read_roster_stored_item(run->view, span_text(change->contact),
+                                           span_text(change->name), &theirs);
+
+    change->subscribes = true;
+    change->lists_user = rc == 0 || (rc == 1 && !theirs->is_listed);
+}
+
 static void contacts_add(struct job_run *run, struct job_item line, struct contacts_item *item,
                          char *const *cells, enum contacts_reach reach, bool is_renamed)
 {
@@ -271,10 +298,14 @@ static void contacts_add(struct job_run *run, struct job_item line, struct conta
         job_run_report(run, about, "warning",
                        "no subscription request can be sent; enable federation and repeat the "
                        "import");
+    Admin__JobChange *change = contacts_journal(run, item);
+    change->n_groups += adds_group;
     if (adds_group)
         set->groups[set->n_groups++] = group;
     if (renames)
-        set->name = nickname;
+        set->name = change->text = nickname;
+    if (subscribes)
+        contacts_journal_subscription(run, change);
     item->is_listed = true;
     item->is_subscribed |= subscribes;
     contacts_send(run, line, item, subscribes);
@@ -422,8 +453,10 @@ static void contacts_run_step(struct job_run *run)
     hashmap_done(&step.items);
 }
 
-const struct job_type bulk_contacts_type = {
-    .name = "import-contacts", .has_dry_run = true, .step = contacts_run_step};
+const struct job_type bulk_contacts_type = {.name = "import-contacts",
+                                            .has_journal = true,
+                                            .has_dry_run = true,
+                                            .step = contacts_run_step};
 
 static bool contacts_is_column(const char *name)
 {

@@ -42,8 +42,8 @@ static void sip_password_step(struct job_run *run)
     bulk_rows_step(run, JOB_RUN_STEP_ROWS, sip_password_row, NULL);
 }
 
-const struct job_type bulk_credentials_type = {.name = "set-sip-credentials",
-                                               .step = sip_password_step};
+const struct job_type bulk_credentials_type = {
+    .name = "set-sip-credentials", .has_journal = true, .step = sip_password_step};
 
 /* The digests depend on the user's address, which is only known after staging the user. */
 static bool sip_password_stage(struct object_edit *edit, const Admin__BulkRowsRequest *request,

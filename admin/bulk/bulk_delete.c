@@ -7,6 +7,7 @@
 #include "cluster/services/directory/directory_grant.h"
 #include "cluster/services/directory/directory_home.h"
 #include "cluster/services/directory/directory_user_rpc.h"
+#include "proto/rpc/object/kinds_directory.h"
 #include "proto/rpc/rpc_message.h"
 #include "replication/raft/command.h"
 #include "replication/raft/level.h"
@@ -16,7 +17,7 @@
  * the removal and a change of leader. The second proposes the removal, and sets the cursor. The
  * store may refuse that, so only the third revokes the user's tokens and changes the objects
  * that name the user. It is also the next user's first step. */
-static void delete_remember(struct job_run *run, struct job_item item, Admin__EndUser *user)
+void bulk_delete_begin(struct job_run *run, struct job_item item, Admin__EndUser *user)
 {
     ProtobufCBinaryData *packed = &run->job->checkpoint->removed_user;
 
@@ -51,7 +52,7 @@ static void delete_row(struct job_run *run, const Admin__JobChunk *chunk,
         run->job->deleted++;
         return;
     }
-    delete_remember(run, item, user);
+    bulk_delete_begin(run, item, user);
 }
 
 /* The user in the checkpoint, or NULL. */
@@ -84,6 +85,12 @@ static bool delete_propose(struct job_run *run)
     if (!user)
         return false;
     Store__UserRemove body = directory_user_rpc_removal(run->view, user->address, false);
+    if (exists) {
+        Admin__JobChange *change = job_journal_add(&run->journal, JOB_JOURNAL_KIND(DELETED),
+                                                   user->address, &run->scratch);
+        change->object_kind = kinds_directory_user.id;
+        change->uuid = user->uuid;
+    }
     if (exists)
         job_run_send(run, item, STORE_COMMAND(USER_REMOVE, user_remove, &body));
     else if (run->is_repeat)
@@ -94,7 +101,7 @@ static bool delete_propose(struct job_run *run)
     return true;
 }
 
-static void delete_follow(struct job_run *run)
+void bulk_delete_follow(struct job_run *run)
 {
     Admin__JobCheckpoint *checkpoint = run->job->checkpoint;
     Admin__EndUser *holder = NULL;
@@ -112,12 +119,24 @@ static void delete_follow(struct job_run *run)
     job_run_set_cursor(run, "");
 }
 
-static void delete_finish(struct job_run *run)
+bool bulk_delete_continue(struct job_run *run)
+{
+    if (delete_propose(run))
+        return true;
+    bulk_delete_follow(run);
+    return false;
+}
+
+void bulk_delete_finish(struct job_run *run)
 {
     const unsigned days = (unsigned)(read_grace(run->view).period_us / READ_GRACE_DAY_US);
     const bool has_removed = run->job->deleted > 0 && !run->job->dry_run;
 
-    if (has_removed && days > 0)
+    if (has_removed && days > 0 && run->job->checkpoint->has_journal)
+        job_run_set_message(run, "to undo this within %u day%s: presencectl job undo %s",
+                            MIN(days, JOB_STORE_RETENTION_DAYS), days == 1 ? "" : "s",
+                            run->job->name);
+    else if (has_removed && days > 0)
         job_run_set_message(
             run, "to undo a removal within %u day%s: presencectl deleted restore user USER",
             days, days == 1 ? "" : "s");
@@ -128,20 +147,20 @@ static void delete_finish(struct job_run *run)
 
 static void delete_step(struct job_run *run)
 {
-    if (delete_propose(run))
+    if (bulk_delete_continue(run))
         return;
-    delete_follow(run);
     if (run->job->checkpoint->input_done == run->job->checkpoint->input_count)
-        delete_finish(run);
+        bulk_delete_finish(run);
     else
         (void)bulk_rows_read(run, run->job->dry_run ? JOB_RUN_STEP_ROWS : 1, delete_row, NULL);
 }
 
 const struct job_type bulk_delete_type = {.name = "delete-users",
+                                          .has_journal = true,
                                           .has_dry_run = true,
                                           .level = LEVEL_BULK_OPTIONS,
                                           .step = delete_step,
-                                          .cancelled = delete_follow};
+                                          .cancelled = bulk_delete_follow};
 
 static bool delete_is_column(const char *name)
 {

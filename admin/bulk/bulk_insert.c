@@ -175,7 +175,7 @@ static void insert_step(struct job_run *run)
 }
 
 const struct job_type bulk_insert_type = {
-    .name = "insert-users", .has_dry_run = true, .step = insert_step};
+    .name = "insert-users", .has_journal = true, .has_dry_run = true, .step = insert_step};
 
 static void insert_update_row(struct job_run *run, const Admin__JobChunk *chunk,
                               const Admin__BulkRow *row, void *arg)
@@ -213,6 +213,7 @@ static void insert_update_step(struct job_run *run)
 }
 
 const struct job_type bulk_insert_update_type = {.name = "update-listed-users",
+                                                 .has_journal = true,
                                                  .has_dry_run = true,
                                                  .level = LEVEL_BULK_OPTIONS,
                                                  .step = insert_update_step};

@@ -47,7 +47,8 @@ static void line_rows_step(struct job_run *run)
     bulk_rows_step(run, JOB_RUN_STEP_ROWS, line_row_apply, NULL);
 }
 
-const struct job_type bulk_lines_type = {.name = "import-lines", .step = line_rows_step};
+const struct job_type bulk_lines_type = {
+    .name = "import-lines", .has_journal = true, .step = line_rows_step};
 
 static bool line_rows_is_column(const char *name)
 {

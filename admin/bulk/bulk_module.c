@@ -9,6 +9,7 @@
 #include "admin/bulk/bulk_lines.h"
 #include "admin/bulk/bulk_rebalance.h"
 #include "admin/bulk/bulk_rename.h"
+#include "admin/bulk/bulk_undo.h"
 #include "admin/bulk/bulk_update.h"
 #include "presenced/admin/v1/job.rpc.h"
 
@@ -25,12 +26,13 @@ static const struct rpc_method bulk_methods[] = {
     ADMIN_METHOD(BulkService_ConvertAddresses, ADMIN, bulk_rename_submit_convert),
     ADMIN_METHOD(BulkService_ExportContacts, ADMIN, bulk_export_contacts),
     ADMIN_METHOD(BulkService_RebalanceUsers, OPERATOR, bulk_rebalance_submit),
+    ADMIN_METHOD_WITH(JobService_Undo, ADMIN, bulk_undo_submit, .is_consistent = true),
 };
 
 static const struct job_type *const bulk_job_types[] = {
     &bulk_update_type, &bulk_insert_type,        &bulk_contacts_type, &bulk_credentials_type,
     &bulk_lines_type,  &bulk_rebalance_type,     &bulk_rename_type,   &bulk_rename_convert_type,
-    &bulk_delete_type, &bulk_insert_update_type,
+    &bulk_delete_type, &bulk_insert_update_type, &bulk_undo_type,
 };
 
 const struct services_module bulk_module = {

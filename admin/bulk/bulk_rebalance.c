@@ -160,7 +160,8 @@ static void rebalance_step(struct job_run *run)
     }
 }
 
-const struct job_type bulk_rebalance_type = {.name = "rebalance-users", .step = rebalance_step};
+const struct job_type bulk_rebalance_type = {
+    .name = "rebalance-users", .has_journal = true, .step = rebalance_step};
 
 /* ---- The request ------------------------------------------------------------------------ */
 

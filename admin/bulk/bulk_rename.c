@@ -11,7 +11,6 @@
 #include "cluster/services/jobs/job_api.h"
 #include "cluster/services/object/object_rpc.h"
 #include "proto/auth/address.h"
-#include "replication/raft/command.h"
 #include "replication/read/read_address.h"
 
 /* ---- From a table --------------------------------------------------------------------- */
@@ -84,7 +83,7 @@ static void renaming_step(struct job_run *run)
 }
 
 const struct job_type bulk_rename_type = {
-    .name = "rename-users", .has_dry_run = true, .step = renaming_step};
+    .name = "rename-users", .has_journal = true, .has_dry_run = true, .step = renaming_step};
 
 static bool renaming_is_column(const char *name)
 {
@@ -159,15 +158,11 @@ static void convert_user(struct job_run *run, const Admin__EndUser *former)
 static void convert_set_scheme(struct job_run *run)
 {
     const Admin__ConvertAddressesRequest *request = run->job->checkpoint->convert;
-    Store__SettingSet set = STORE__SETTING_SET__INIT;
 
     if (!request->scheme[0] || request->n_where > 0 || request->from_domain[0] ||
         run->job->dry_run)
         return;
-    set.name = arena_text(&run->scratch, SPAN(DIRECTORY_ADDRESS_SCHEME));
-    set.value = request->scheme;
-    const Store__Command *command = STORE_COMMAND(SETTING_SET, setting_set, &set);
-    job_run_send(run, (struct job_item){0, DIRECTORY_ADDRESS_SCHEME, NULL}, command);
+    job_run_set_setting(run, DIRECTORY_ADDRESS_SCHEME, request->scheme);
 }
 
 /* After a takeover: the job's row does not count the renames of the step that stored
@@ -208,8 +203,8 @@ static void convert_step(struct job_run *run)
     }
 }
 
-const struct job_type bulk_rename_convert_type = {.name = "convert-addresses",
-                                                  .step = convert_step};
+const struct job_type bulk_rename_convert_type = {
+    .name = "convert-addresses", .has_journal = true, .step = convert_step};
 
 /* Prepares a domain of the request. */
 static bool convert_check_domain(struct rpc_call *call, char **domain)

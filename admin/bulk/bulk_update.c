@@ -61,7 +61,8 @@ static void update_step(struct job_run *run)
     }
 }
 
-const struct job_type bulk_update_type = {.name = "update-users", .step = update_step};
+const struct job_type bulk_update_type = {
+    .name = "update-users", .has_journal = true, .step = update_step};
 
 /* ---- The request ---------------------------------------------------------------------- */
 

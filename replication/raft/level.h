@@ -91,4 +91,5 @@ enum {
     LEVEL_COPY_CONTENT = 5,       /* a message is a copy only if its content is the same */
     LEVEL_ROOM_MAKERS = 5,        /* a room forgets its creator when that user is removed */
     LEVEL_SPOOLED_RECIPIENTS = 5, /* a spooled message names the sessions that confirmed it */
+    LEVEL_JOB_JOURNAL = 5,        /* a bulk job notes its changes, and can be undone */
 };

@@ -171,6 +171,41 @@ int cli_job_cancel(struct cli_command *command)
     return cli_job_cancel_by(command, RPC_SIGNATURE(JobService_Cancel));
 }
 
+/* What a job has changed, such as "200 users". */
+static void cli_job_add_size(const Admin__Job *job, struct strbuf *out)
+{
+    static const struct {
+        const char *type, *noun;
+    } nouns[] = {{"import-contacts", "contact"}, {"import-lines", "line"}, {"undo", "record"}};
+    const uint32_t count = job->created + job->updated + job->deleted;
+    const char *noun = "user";
+
+    for (size_t i = 0; i < COUNT_OF(nouns); i++)
+        if (strcmp(job->type, nouns[i].type) == 0)
+            noun = nouns[i].noun;
+    strbuf_printf(out, "%u %s%s", count, noun, count == 1 ? "" : "s");
+}
+
+int cli_job_undo(struct cli_command *command)
+{
+    Admin__ObjectRequest request = ADMIN__OBJECT_REQUEST__INIT;
+    CLEANUP(strbuf_done) struct strbuf what = {0};
+    int exit_code = CLI_EXIT_OK;
+    CLEANUP(cli_command_release)
+    Admin__Job *job =
+        cli_job_call(command, RPC_SIGNATURE(JobService_Get), command->args[0], &exit_code);
+    if (!job)
+        return exit_code;
+    strbuf_add_text(&what, "undoing the changes to ");
+    cli_job_add_size(job, &what);
+    strbuf_printf(&what, " by the %s job", job->type);
+    exit_code = cli_command_confirm(command, what.data, job->name);
+    request.name = job->name;
+    return exit_code != CLI_EXIT_OK
+               ? exit_code
+               : cli_job_submit(command, CLI_REQUEST(JobService_Undo, &request));
+}
+
 int cli_job_show(struct cli_command *command)
 {
     int exit_code = CLI_EXIT_OK;

@@ -15,6 +15,7 @@ int cli_job_list(struct cli_command *command);
 int cli_job_show(struct cli_command *command);
 int cli_job_wait(struct cli_command *command);
 int cli_job_cancel(struct cli_command *command);
+int cli_job_undo(struct cli_command *command);
 
 /* Returns the job once it has ended; or NULL, and sets *ret_exit. A terminal shows its
  * progress. */

@@ -237,6 +237,7 @@ static void upload_add_row(struct cli_upload *u, bool is_readable)
             row->cells[row->n_cells++] = arena_text(arena, reader->cells[i]);
     if (is_readable && u->adjust)
         u->adjust(u, row, u->arg);
+    u->row_count += is_readable;
     u->size += protobuf_c_message_get_packed_size(&row->base);
     u->request.rows[u->request.n_rows++] = row;
 }
@@ -275,6 +276,19 @@ static void upload_cancel(struct cli_upload *u)
     cli_client_reply_done(&reply);
 }
 
+/* Asks before the last part, which starts the job. Only then is the number of users known. */
+static int upload_confirm(const struct cli_upload *u)
+{
+    CLEANUP(strbuf_done) struct strbuf what = {0};
+
+    if (u->table != &cli_upload_removals || u->request.dry_run || u->request.more)
+        return CLI_EXIT_OK;
+    strbuf_printf(&what, "deleting the %zu user%s in", u->row_count,
+                  u->row_count == 1 ? "" : "s");
+    clearerr(stdin); /* the list may have been typed there */
+    return cli_command_confirm(u->command, what.data, u->file_name);
+}
+
 Admin__Job *cli_upload_submit(struct cli_upload *u, size_t rows_max, int *ret_exit)
 {
     Admin__BulkRowsRequest *request = &u->request;
@@ -283,6 +297,11 @@ Admin__Job *cli_upload_submit(struct cli_upload *u, size_t rows_max, int *ret_ex
         /* A node of an earlier release may not know dry runs, so its answer must come first. */
         request->more =
             (!u->is_at_end && rows_max > 0) || (request->dry_run && !request->job[0]);
+        *ret_exit = upload_confirm(u);
+        if (*ret_exit != CLI_EXIT_OK) {
+            upload_cancel(u);
+            return NULL;
+        }
         CLEANUP(cli_command_release)
         Admin__Job *job =
             CLI_CALL_AS(Admin__Job, u->command, u->table->method, &request->base, ret_exit);

@@ -32,7 +32,8 @@ struct cli_upload {
     struct table_layout layout;
     struct arena arena, rows_arena;
     Admin__BulkRowsRequest request;
-    size_t size; /* bytes in the request's rows */
+    size_t row_count; /* readable rows so far */
+    size_t size;      /* bytes in the request's rows */
 };
 
 /* Borrows the file. Returns false with stream.reader.error set. Prints nothing. */

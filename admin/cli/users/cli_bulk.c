@@ -100,15 +100,6 @@ static int cli_bulk_update(struct cli_command *command)
     return cli_job_submit(command, CLI_REQUEST(BulkService_UpdateUsers, &request));
 }
 
-static int cli_bulk_delete(struct cli_command *command)
-{
-    const int exit_code =
-        cli_command_flag(command, "dry-run")
-            ? CLI_EXIT_OK
-            : cli_command_confirm(command, "deleting the users in", command->args[0]);
-    return exit_code == CLI_EXIT_OK ? cli_upload_run(command) : exit_code;
-}
-
 /* The messages of both exports have the same fields. */
 static int cli_bulk_write_pages(struct cli_command *command, void *request, FILE *file,
                                 size_t *ret_rows)
@@ -178,6 +169,8 @@ static const struct cli_flag cli_bulk_file_flags[] = {
     {0},
 };
 
+static const struct cli_flag cli_bulk_undo_flags[] = {CLI_JOB_NO_WAIT, {0}};
+
 static const struct cli_flag cli_bulk_export_flags[] = {BULK_WHERE, {0}};
 
 static const struct cli_flag cli_bulk_rebalance_flags[] = {
@@ -244,7 +237,7 @@ static const struct cli_verb cli_bulk_verb_rows[] = {
     {"bulk", "insert", "FILE", "Create users from a Bulk Administration CSV file.", 0, 1, 1,
      .run = cli_upload_run, .flags = cli_bulk_insert_flags, .data = &cli_upload_users},
     {"bulk", "delete", "FILE [--dry-run] [--yes]", "Remove the users that a file lists.",
-     CLI_OPTION_YES, 1, 1, .run = cli_bulk_delete, .flags = cli_bulk_dry_file_flags,
+     CLI_OPTION_YES, 1, 1, .run = cli_upload_run, .flags = cli_bulk_dry_file_flags,
      .data = &cli_upload_removals},
     {"bulk", "export", "FILE", "Write users to a new CSV file.", 0, 1, 1,
      .run = cli_bulk_export, .flags = cli_bulk_export_flags,
@@ -271,6 +264,8 @@ static const struct cli_verb cli_bulk_verb_rows[] = {
     {"job", "wait", "JOB", "Wait until a job has ended.", 0, 1, 1, .run = cli_job_wait},
     {"job", "cancel", "JOB", "Stop a job; its changes so far stay.", 0, 1, 1,
      .run = cli_job_cancel},
+    {"job", "undo", "JOB [--yes]", "Take back a bulk job; what was changed since then stays.",
+     CLI_OPTION_YES, 1, 1, .run = cli_job_undo, .flags = cli_bulk_undo_flags},
 };
 
 const struct cli_verb_table cli_bulk_verbs = CLI_VERBS(cli_bulk_verb_rows);

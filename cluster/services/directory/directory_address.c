@@ -177,6 +177,8 @@ static bool rename_stage(struct object_edit *edit)
         return true;
     if (!rename_is_allowed(edit))
         return false;
+    if (edit->is_undo)
+        return true;
     strbuf_printf(&notice, "%s is now %s", former->address, user->address);
     rename_follow_names(edit, &notice);
     if (!phone_credential_rename(user, former->address, edit->arena))

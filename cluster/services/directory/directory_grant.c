@@ -13,16 +13,15 @@
 #include "replication/read/read.h"
 #include "replication/replica.h"
 
-/* Random verifiers, which match no password. The account keeps its iteration count, so that
- * SCRAM does not reveal the change. */
-static const struct password_hash *grant_void_password(const struct object_edit *edit,
-                                                       const char *address)
+const struct password_hash *directory_grant_void_password(const struct statedb_view *view,
+                                                          const char *address,
+                                                          struct arena *arena)
 {
-    struct password_hash *hash = arena_zeroed(edit->arena, sizeof(*hash));
+    struct password_hash *hash = arena_zeroed(arena, sizeof(*hash));
     READ_OWNED Store__UserRow *account = NULL;
     uint32_t iterations = SCRAM_VERIFIER_ITERATIONS;
 
-    if (read_user(edit->view, span_text(address), &account) == 1 && account->n_verifiers)
+    if (read_user(view, span_text(address), &account) == 1 && account->n_verifiers)
         iterations = account->verifiers[0]->iterations;
     for (size_t i = 0; i < SCRAM_VERIFIER_KINDS; i++) {
         struct scram_verifier *v = &hash->verifiers[i];
@@ -45,7 +44,8 @@ void directory_grant_prepare(struct object_edit *edit)
         return;
     user->has_sip_password = false;
     if (!edit->password)
-        edit->password = grant_void_password(edit, former->address);
+        edit->password =
+            directory_grant_void_password(edit->view, former->address, edit->arena);
 }
 
 /* For a user who gives up a name: revokes the OAuth tokens that this cluster has issued, also

@@ -16,6 +16,12 @@
 
 struct services_context;
 
+/* Random verifiers, which match no password. The account keeps its iteration count, so that
+ * SCRAM does not reveal the change. */
+const struct password_hash *directory_grant_void_password(const struct statedb_view *view,
+                                                          const char *address,
+                                                          struct arena *arena);
+
 /* For the stage hook of users, before the SIP password is staged. May set edit->password. */
 void directory_grant_prepare(struct object_edit *edit);
 

@@ -18,6 +18,10 @@
 #include "cluster/services/object/object_edit.h"
 #include "proto/rpc/object/kinds_directory.h"
 #include "replication/apply/refusal.h"
+#include "replication/raft/command.h"
+#include "replication/raft/level.h"
+#include "replication/read/read.h"
+#include "replication/read/read_node.h"
 #include "replication/replica.h"
 
 enum {
@@ -158,6 +162,7 @@ static Store__ObjectOp *job_stage_edit(struct job_run *run, struct job_item item
     edit.batch = run->job->dry_run ? &discarded : &run->batch;
     edit.role = RPC_ROLE_ADMIN;
     edit.is_sync = strcmp(run->job->type, "ldap-sync") == 0;
+    edit.is_undo = strcmp(run->job->type, JOB_RUN_UNDO_TYPE) == 0;
     const size_t position = run->batch.count;
     run->change_count++;
     if (!object_edit_stage(&edit)) {
@@ -175,6 +180,8 @@ static Store__ObjectOp *job_stage_edit(struct job_run *run, struct job_item item
     }
     edit.op->is_required = false;
     job_add_change(run, item)->op = position;
+    if (run->job->checkpoint->has_journal)
+        job_journal_add_edit(&run->journal, &edit);
     return edit.op;
 }
 
@@ -208,6 +215,21 @@ void job_run_send(struct job_run *run, struct job_item item, const Store__Comman
     change->is_command = true;
     change->is_removal = command->body_case == STORE__COMMAND__BODY_USER_REMOVE;
     proposal_fill(&change->proposal, command);
+}
+
+void job_run_set_setting(struct job_run *run, const char *name, const char *value)
+{
+    Admin__JobChange *change =
+        job_journal_add(&run->journal, JOB_JOURNAL_KIND(SETTING), name, &run->scratch);
+    READ_OWNED Store__SettingRow *former = NULL;
+    Store__SettingSet set = STORE__SETTING_SET__INIT;
+
+    if (read_setting(run->view, name, &former) == 1)
+        change->former_text = arena_text(&run->scratch, span_text(former->value));
+    set.name = change->name;
+    set.value = change->text = arena_text(&run->scratch, span_text(value));
+    job_run_send(run, (struct job_item){0, name, NULL},
+                 STORE_COMMAND(SETTING_SET, setting_set, &set));
 }
 
 bool job_run_is_full(const struct job_run *run)
@@ -312,8 +334,13 @@ static void job_command_answered(struct proposal *p, void *owner)
         return;
     const Store__Result *result = p->result;
     const char *kind = change->item.counter ? "error" : "warning";
+    struct object_error error;
     if (result->outcome == STORE__RESULT__OUTCOME__DONE)
         job_count(change->item);
+    else if (result->n_refusals > 0 && /* of a restored user's directory entry */
+             !object_batch_explain(&kinds_directory_user, change->item.subject,
+                                   result->refusals[0], &error))
+        job_report_error(run, change->item, &error);
     else if (refusal_of(result) == REFUSAL_OVER_QUOTA)
         job_run_report(run, change->item, kind,
                        "the contact list is full (setting roster.max)");
@@ -327,6 +354,11 @@ static void job_command_answered(struct proposal *p, void *owner)
     job_schedule(run);
 }
 
+static bool job_has_journal_chunk(const struct job_run *run)
+{
+    return run->job->checkpoint->has_journal && run->journal.count > 0;
+}
+
 static void job_batch_answered(struct proposal *p, void *owner)
 {
     struct job_run *run = CONTAINER_OF(p, struct job_change, proposal)->run;
@@ -336,6 +368,7 @@ static void job_batch_answered(struct proposal *p, void *owner)
         return;
     }
     run->job->version = p->result->index;
+    run->job->checkpoint->journal_count += job_has_journal_chunk(run);
     if (run->job->finished_us) {
         log_info("job: ended", LOG_STR("job", run->job->name), LOG_STR("type", run->job->type),
                  LOG_STR("state", run->job->state), LOG_U64("failed", run->job->failed),
@@ -368,6 +401,7 @@ static void job_clear_step(struct job_run *run)
     run->change_count = 0;
     run->pause_ms = 0;
     run->has_rename = false;
+    run->journal = (struct job_journal){0};
     object_batch_done(&run->batch);
     arena_reset(&run->scratch);
 }
@@ -397,6 +431,17 @@ static void job_stage_checkpoint(struct job_run *run)
         job_store_delete_input(&run->batch, run->job);
 }
 
+static void job_stage_journal(struct job_run *run)
+{
+    Admin__JobChunk chunk = ADMIN__JOB_CHUNK__INIT;
+
+    chunk.changes = run->journal.changes;
+    chunk.n_changes = run->journal.count;
+    if (job_has_journal_chunk(run))
+        (void)job_store_put_chunk(&run->batch, run->job, JOB_JOURNAL,
+                                  run->job->checkpoint->journal_count, &chunk);
+}
+
 static void job_step(struct wheel_timer *timer, void *arg)
 {
     struct job_run *run = arg;
@@ -416,6 +461,7 @@ static void job_step(struct wheel_timer *timer, void *arg)
     if (!run->end_state && run->line_count == 0) {
         run->type->step(run);
         run->is_repeat = false;
+        job_stage_journal(run);
     }
     struct job_change *commit = job_add_change(run, (struct job_item){0});
     proposal_fill(&commit->proposal, object_batch_command(&run->batch));
@@ -448,8 +494,17 @@ struct job_run *job_run_start(struct services_context *services, const struct jo
         job_run_finish(run, JOB_FAILED);
     }
     run->is_repeat = job_store_is(run->job, JOB_RUNNING);
-    if (!run->is_repeat)
-        run->job->checkpoint->first_version = run->job->version;
+    Admin__JobCheckpoint *checkpoint = run->job->checkpoint;
+    if (!run->is_repeat) {
+        checkpoint->first_version = run->job->version;
+        checkpoint->has_journal |= type->has_journal && !run->job->dry_run &&
+                                   read_node_has_level(run->view, LEVEL_JOB_JOURNAL);
+    }
+    /* The row does not count the chunk of the step that stored it. That chunk must stay,
+     * because the repeated step no longer finds the former values. */
+    if (job_store_read_chunk(run->view, id, JOB_JOURNAL, checkpoint->journal_count,
+                             &run->scratch))
+        checkpoint->journal_count++;
     run->job->state = arena_text(&run->arena, SPAN(JOB_RUNNING));
     run->job->node = arena_text(&run->arena, span_text(services->node->name));
     log_info("job: started", LOG_STR("job", id), LOG_STR("type", type->name),

@@ -12,11 +12,14 @@
 #pragma once
 
 #include "base/event/wheel.h"
+#include "cluster/services/jobs/job_journal.h"
 #include "cluster/services/jobs/job_store.h"
 
 struct services_context;
 struct job_run;
 struct password_hash;
+
+#define JOB_RUN_UNDO_TYPE "undo"
 
 enum {
     JOB_RUN_STEP_ROWS = 250, /* changes per step; keeps each log entry quick to apply */
@@ -30,6 +33,7 @@ struct job_type {
     bool is_concurrent; /* otherwise such jobs run one at a time, in order of submission */
     bool is_read_only;  /* runs beside all others, at most JOB_RUN_READ_ONLY_MAX at a time */
     bool has_dry_run;   /* of a job that reads a table */
+    bool has_journal;   /* it can be undone (job_journal.h) */
     uint32_t level;     /* the command level of the release that added such a job */
     /* Stages a bounded amount of work and advances job->checkpoint, or ends the job. */
     void (*step)(struct job_run *run);
@@ -49,10 +53,11 @@ struct job_run {
     struct services_context *services;
     const struct statedb_view *view;
     Admin__Job *job;
-    void *state;               /* owned by the job type */
-    bool is_repeat;            /* this step may have been applied before a takeover */
-    struct arena scratch;      /* reset for each step */
-    struct object_batch batch; /* of this step */
+    void *state;                /* owned by the job type */
+    bool is_repeat;             /* this step may have been applied before a takeover */
+    struct arena scratch;       /* reset for each step */
+    struct object_batch batch;  /* of this step */
+    struct job_journal journal; /* likewise, in `scratch`; edits add their own entries */
 
     /* Private. */
     const struct job_type *type;
@@ -94,7 +99,7 @@ Store__ObjectOp *job_run_edit_account(struct job_run *run, struct job_item item,
                                       const Admin__EndUser *former, Admin__EndUser *user,
                                       const struct password_hash *password);
 
-/* The same for an object of any kind, in a job that has no dry run. */
+/* The same for an object of any kind, in a job that has no dry run. object NULL: deletion. */
 Store__ObjectOp *job_run_edit_object(struct job_run *run, struct job_item item,
                                      const struct object_kind *kind, const void *former,
                                      void *object);
@@ -102,6 +107,9 @@ Store__ObjectOp *job_run_edit_object(struct job_run *run, struct job_item item,
 /* Stages another command. A refusal is reported as an error, or without a counter as a warning.
  */
 void job_run_send(struct job_run *run, struct job_item item, const Store__Command *command);
+
+/* Stages a setting's new value; "" is its default. */
+void job_run_set_setting(struct job_run *run, const char *name, const char *value);
 
 /* Adds a line to the report, and counts an "error" or "warning". */
 void job_run_report(struct job_run *run, struct job_item item, const char *kind,

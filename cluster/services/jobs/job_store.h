@@ -16,9 +16,10 @@
 #define JOB_NEEDS_CONFIRMATION "needs-confirmation"
 
 /* The parts of a job that are stored as chunks. */
-#define JOB_INPUT  "input"
-#define JOB_REPORT "report"
-#define JOB_CANCEL "cancel"
+#define JOB_INPUT   "input"
+#define JOB_REPORT  "report"
+#define JOB_CANCEL  "cancel"
+#define JOB_JOURNAL "journal"
 
 enum { JOB_STORE_RETENTION_DAYS = 30 };
 

@@ -28,6 +28,7 @@ struct object_edit {
     enum rpc_role role;                   /* of the administrator */
     const struct node_config *node;       /* for a change through the API; else NULL */
     bool is_sync;                         /* an LDAP sync makes the change */
+    bool is_undo; /* the fields are former values, so a rename changes no others */
 
     /* Results. */
     Store__ObjectOp *op; /* the operation on the object itself */
