@@ -263,6 +263,7 @@ struct archive_purge {
     const char *user;
     uint64_t before_us;
     bool is_final;
+    bool was_erasing; /* when it was undone */
     const ProtobufCMessage *answer;
 };
 
@@ -292,7 +293,14 @@ static void archive_purged(struct rpc_call *call, const Store__Result *result)
         archive_purge_next(call);
         return;
     }
-    rpc_call_finish(call, purge->answer);
+    if (purge->was_erasing)
+        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,
+                      "presencectl backup restore brings back the rest",
+                      "the grace period of the purge was over, so messages of %s may be "
+                      "erased; the erasure has stopped, and the others are back",
+                      purge->user);
+    else
+        rpc_call_finish(call, purge->answer);
 }
 
 /* Purges in batches, because a large command would delay all commands behind it. */
@@ -348,12 +356,21 @@ static void admin_archive_purge(struct rpc_call *call,
         archive_purge_next(call);
 }
 
+bool admin_archive_is_erasing(const struct statedb_view *view, const char *owner)
+{
+    struct read_expiry_rule rule;
+
+    return read_expiry_rule(view, span_text(owner), &rule) == 0 && rule.purged_us > 0 &&
+           read_expiry_erasable_us(view, span_text(owner), rule.purged_us) == rule.purged_us;
+}
+
 void admin_archive_undo_purge(struct rpc_call *call, const char *name)
 {
     Admin__RestoreDeletionResponse *answer = arena_zeroed(&call->arena, sizeof(*answer));
-    const struct archive_purge *purge = archive_purge_new(call, name, &answer->base);
+    struct archive_purge *purge = archive_purge_new(call, name, &answer->base);
     if (!purge)
         return;
+    purge->was_erasing = admin_archive_is_erasing(services_context_view(call), purge->user);
     admin__restore_deletion_response__init(answer);
     answer->name = UNCONST(purge->user);
     archive_hide(call, purge);

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <inttypes.h>
 
+#include "admin/users/admin_archive.h"
 #include "admin/users/admin_room.h"
 #include "admin/users/partial_subject.h"
 #include "base/event/loop.h"
@@ -48,6 +49,7 @@ struct partial {
     struct arena arena;        /* of one step */
     Store__HistoryRestore command;
     Admin__PartialRestore state; /* id 0: no restore is open */
+    uint64_t refused;            /* messages and records that the applier has not added */
     struct backup_copy copy;
     struct backup_extract extract;
     struct partial_subject subject;
@@ -74,6 +76,7 @@ static void partial_forget(struct services_task *task)
     arena_wipe(&p->subject.arena);
     p->extract = (struct backup_extract){0};
     p->subject = (struct partial_subject){0};
+    p->refused = 0;
     admin__partial_restore__init(&p->state);
 }
 
@@ -351,6 +354,7 @@ static void partial_rows_applied(int rc, const Store__Result *result, void *arg)
         return;
     }
     *(p->command.n_records ? &p->state.records : &p->state.messages) += result->number;
+    p->refused += p->command.n_messages + p->command.n_records - result->number;
     partial_answer(&p->task);
 }
 
@@ -413,6 +417,32 @@ static void partial_ended(struct services_task *task)
     partial_forget(task);
 }
 
+/* Returns false with p->error set if messages that should have returned are still missing. */
+static bool partial_is_complete(struct partial *p, const char *counts)
+{
+    const struct backup_extract *x = &p->extract;
+    const char *owner = x->hidden_in;
+
+    if (owner && admin_archive_is_erasing(x->live, owner))
+        return object_value_fail(
+            &p->error, RPC_STATUS_FAILED_PRECONDITION,
+            "repeat this command when presencectl deleted list no longer shows that archive",
+            "%" PRIu64
+            " messages are not back, because the purged archive of %.150s is being erased; %s",
+            x->hidden, owner, counts);
+    if (owner)
+        return object_value_fail(
+            &p->error, RPC_STATUS_FAILED_PRECONDITION,
+            "undo the purge with presencectl deleted restore archive, and repeat this command",
+            "%" PRIu64 " messages are not back, because the archive of %.150s was purged; %s",
+            x->hidden, owner, counts);
+    return p->refused == 0 ||
+           object_value_fail(&p->error, RPC_STATUS_ABORTED, "repeat this command",
+                             "%" PRIu64 " messages or records were not added, because their "
+                                        "archives changed meanwhile; %s",
+                             p->refused, counts);
+}
+
 static void partial_end(struct rpc_call *call, const Admin__PartialRestoreRequest *request)
 {
     CLEANUP(strbuf_done) struct strbuf counts = {0};
@@ -426,7 +456,10 @@ static void partial_end(struct rpc_call *call, const Admin__PartialRestoreReques
     if (p->subject.address && !p->subject.is_room)
         rpc_call_note_user(call, p->subject.address);
     p->state.id = 0;
-    partial_run(p, partial_delete_copy, partial_ended);
+    if (partial_is_complete(p, counts.data))
+        partial_run(p, partial_delete_copy, partial_ended);
+    else
+        partial_fail(p);
 }
 
 /* ---- The module ------------------------------------------------------------------------- */

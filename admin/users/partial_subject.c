@@ -2,8 +2,10 @@
 #include "admin/users/partial_subject.h"
 
 #include "admin/users/admin_deletion.h"
+#include "base/util/cleanup.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/core/services_propose.h"
+#include "cluster/services/directory/directory_account.h"
 #include "cluster/services/directory/directory_user.h"
 #include "cluster/services/object/object_rpc.h"
 #include "replication/raft/command.h"
@@ -84,6 +86,30 @@ static bool subject_may_return(const struct partial_subject *s, const struct sta
     return true;
 }
 
+/* The address in the backup of a user who was renamed since, and has this name now or had it
+ * when removed. Otherwise it returns the name. */
+static struct span subject_former_address(struct partial_subject *s,
+                                          const struct backup_extract *x, uint64_t index)
+{
+    Admin__EndUser *holder = NULL;
+    struct object_error error;
+    const bool exists =
+        directory_user_find(x->live, span_text(s->name), &s->arena, &holder) == 1;
+    const char *wanted = exists
+                             ? holder->address
+                             : directory_account_spelled(x->live, &s->arena, s->name, &error);
+
+    DIRECTORY_USER_EACH (user, x->backup, SPAN(""), NULL) {
+        CLEANUP(arena_done) struct arena arena = {0};
+        struct span now = span_text(user->address);
+        const int rc = exists ? backup_extract_follow(x, index, &arena, &now)
+                              : read_address_now(x->live, index, &arena, &now);
+        if (wanted && rc == 1 && span_is(now, wanted))
+            return arena_copy(&s->arena, span_text(user->address));
+    }
+    return span_text(s->name);
+}
+
 bool partial_subject_find(struct partial_subject *s, struct statedb *backup,
                           struct backup_extract *x, struct object_error *ret_error)
 {
@@ -92,15 +118,18 @@ bool partial_subject_find(struct partial_subject *s, struct statedb *backup,
     x->owner = span_text(s->name);
     if (!s->is_room && directory_user_find(x->backup, x->owner, &s->arena, &user) == 1)
         x->owner = span_text(user->address);
+    else if (!s->is_room)
+        x->owner = subject_former_address(s, x, statedb_index(backup));
     int rc = subject_save(s, backup, x->owner);
     Store__RemovalRow *row = s->saved.row;
     if (rc < 0)
         return object_value_fail(ret_error, RPC_STATUS_DATA_LOSS, NULL,
                                  "the backup cannot be read");
     if (!row || (row->room && row->room->host_peer))
-        return object_value_fail(
-            ret_error, RPC_STATUS_NOT_FOUND, "choose a backup from before the removal",
-            "the backup has no %s %.200s", s->is_room ? "room" : "user", s->name);
+        return object_value_fail(ret_error, RPC_STATUS_NOT_FOUND,
+                                 "check the name, or choose a backup from when it existed",
+                                 "the backup has no %s %.200s", s->is_room ? "room" : "user",
+                                 s->name);
     row->removed_us = s->backup_us;
     struct span now = span_text(row->periods[0]->address);
     rc = backup_extract_follow(x, row->periods[0]->after + 1, &s->arena, &now);

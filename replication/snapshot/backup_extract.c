@@ -213,12 +213,12 @@ static bool extract_was_imported(struct extract_step *s, const Store__MessageRow
 
 struct extract_message {
     Store__RestoredMessage *restored;
-    bool was_archived, is_present, is_expiring, is_purged;
+    bool was_archived, is_present, is_expiring, is_purged, is_hidden;
 };
 
 static void extract_side(struct extract_step *s, struct extract_message *e, struct span owner)
 {
-    const struct backup_extract *x = s->x;
+    struct backup_extract *x = s->x;
     Store__RestoredMessage *m = e->restored;
     struct read_expiry_rule rule = {0};
     struct span now = owner;
@@ -233,20 +233,27 @@ static void extract_side(struct extract_step *s, struct extract_message *e, stru
     (void)extract_is(s, read_expiry_rule(x->live, now, &rule));
     e->is_expiring |=
         m->row->stamp_us <
-        MAX(rule.purged_us,
-            read_expiry_before_us(x->now_us, read_expiry_days(&rule, x->archive_days)));
+        read_expiry_before_us(x->now_us, read_expiry_days(&rule, x->archive_days));
     Store__RestoredSide *side = arena_zeroed(s->arena, sizeof(*side));
     store__restored_side__init(side);
     side->owner = arena_text(s->arena, owner);
     side->row = EXTRACT_UNPACK(s, strbuf_span(&s->value), store__archive_row);
-    if (extract_has(s, x->live, KEYSPACE_ARCHIVE) || extract_was_imported(s, m->row, now))
+    const bool is_hidden = side->row && side->row->stamp_us < rule.purged_us;
+    if (!is_hidden &&
+        (extract_has(s, x->live, KEYSPACE_ARCHIVE) || extract_was_imported(s, m->row, now))) {
         e->is_present = true;
-    else if (side->row &&
-             extract_is(s, read_history_is_deleted(x->live, KEYSPACE_DELETION_PURGED, owner,
-                                                   side->row->stamp_us)))
+    } else if (side->row &&
+               extract_is(s, read_history_is_deleted(x->live, KEYSPACE_DELETION_PURGED, owner,
+                                                     side->row->stamp_us))) {
         e->is_purged = true;
-    else
+    } else if (!is_hidden) {
         m->sides[m->n_sides++] = side;
+    } else if (extract_is_withdrawn(s, m->row, m->index)) {
+        e->is_purged = true;
+    } else {
+        e->is_hidden = true;
+        x->hidden_in = x->hidden_in ? x->hidden_in : arena_text(&x->arena, now);
+    }
 }
 
 /* A tombstone has no files. */
@@ -284,6 +291,9 @@ static void extract_message(struct extract_step *s, uint64_t index, struct span 
     extract_side(s, &e, span_is_none(only) ? to : only);
     if (span_is_none(only) && !span_equal(from, to))
         extract_side(s, &e, from);
+    x->hidden += e.is_hidden;
+    if (m->n_sides == 0 && e.is_hidden)
+        return;
     if (m->n_sides == 0 && !e.is_present) {
         *(e.is_purged ? &x->withdrawn : &x->ownerless) += e.was_archived;
         return;

@@ -20,6 +20,8 @@ struct backup_extract {
     /* Of messages and records. Those that retention will delete again are `expiring`. */
     uint64_t present, withdrawn, ownerless, expiring;
     uint64_t expiring_files;
+    uint64_t hidden; /* messages that a purge hides or is erasing, so they cannot return */
+    const char *hidden_in;   /* the present address of one such archive */
     struct hashmap files;    /* the IDs of the uploads that belong to the selection */
     struct strbuf new_files; /* those that the last call found, without separators */
 

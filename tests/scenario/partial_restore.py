@@ -226,5 +226,42 @@ def what_was_erased_by_name_does_not_return():
             expect(done.returncode == 1 and "was erased" in done.stderr, done.stdout, done.stderr)
 
 
+@case
+def a_purge_that_hides_the_messages_fails_the_restore():
+    with contextlib.closing(Server()) as node:
+        uma, _ = populate(node.start())
+        source = back_up(node)
+        node.ctl("archive", "purge", "uma", "--yes")
+        for selection in (("--user", "uma"), ("--since", "1d")):
+            says(restore(node, source, *selection), REFUSED, "1 messages are not back", bare("uma"),
+                 "deleted restore archive")
+        node.ctl("deleted", "erase", "--all", "--yes")
+
+        def is_restored():
+            done = restore(node, source, "--user", "uma")
+            expect("retention" not in done.stderr, done.stderr)
+            expect(done.returncode == 0 or "is being erased" in done.stderr, done.stderr)
+            return done.returncode == 0
+        wait_for("the end of the erasure", is_restored, 120)
+        expect([body for _, body in rows(uma)] == ["first"], rows(uma))
+        node.ctl("archive", "purge", "uma", "--yes")
+        node.ctl("deleted", "erase", "--all", "--yes")
+        says(node.ctl("deleted", "restore", "archive", "uma", may_fail=True), REFUSED,
+             "grace period")
+
+
+@case
+def a_renamed_user_is_found_by_the_present_name():
+    with contextlib.closing(Server(settings=NO_GRACE)) as node:
+        populate(node.start())
+        source = back_up(node)
+        (node.folder / "renames.csv").write_text(f"uma,{bare('ursula')}")
+        node.ctl("bulk", "rename", node.folder / "renames.csv")
+        node.ctl("archive", "purge", "ursula", "--yes")
+        says(restore(node, source, "--user", "ursula"), 0, bare("ursula"), "1 messages and")
+        node.ctl("user", "remove", "ursula", "--yes")
+        says(restore(node, source, "--user", "ursula"), 0, "is back", "1 messages and")
+
+
 if __name__ == "__main__":
     sys.exit(cases.main(clusterwork.close))
