@@ -26,6 +26,7 @@
 #include "cluster/services/core/services_wait.h"
 #include "cluster/services/directory/directory_account.h"
 #include "presenced/admin/v1/admin.rpc.h"
+#include "proto/rpc/rpc_notice.h"
 #include "replication/apply/refusal.h"
 #include "replication/raft/command.h"
 #include "replication/read/read.h"
@@ -238,6 +239,20 @@ static void admin_node_join(struct rpc_call *call, const Admin__JoinNodeRequest 
 
 /* ---- List ------------------------------------------------------------------------------- */
 
+/* Whether all other nodes have a higher command level, which the cluster gets without this one.
+ */
+static bool node_is_last_to_upgrade(const struct statedb_view *view, const char *name)
+{
+    uint32_t own = UINT32_MAX, others = UINT32_MAX;
+
+    READ_EACH (read_node_table, it, view, NULL) {
+        uint32_t *lowest = strcmp(it.row->name, name) == 0 ? &own : &others;
+        if (!it.row->is_removed && it.row->epoch > 0)
+            *lowest = MIN(*lowest, it.row->level);
+    }
+    return own < others && others != UINT32_MAX;
+}
+
 struct node_list {
     const struct cluster_nodes *observed;
     struct arena *arena;
@@ -314,6 +329,8 @@ static void admin_node_list(struct rpc_call *call, const Admin__ListNodesRequest
                       err_name(rc));
         return;
     }
+    for (size_t i = 0; i < list.count; i++)
+        list.nodes[i]->is_last_to_upgrade = node_is_last_to_upgrade(view, list.nodes[i]->name);
     Admin__ListNodesResponse answer = ADMIN__LIST_NODES_RESPONSE__INIT;
     qsort(list.nodes, list.count, sizeof(void *), node_by_name);
     answer.nodes = list.nodes;
@@ -328,6 +345,7 @@ struct node_removal {
     uint64_t id;            /* 0: this node, or unknown */
     uint64_t spooled_count; /* in its last report */
     uint64_t timeout_ms;
+    bool finishes_upgrade;
 };
 
 /* Answers once the node has left the Raft configuration, or after a timeout. Stopping the
@@ -346,6 +364,13 @@ static bool removal_is_over(struct rpc_call *call)
         return false;
     Admin__RemoveNodeResponse answer = ADMIN__REMOVE_NODE_RESPONSE__INIT;
     answer.spooled_messages = removal->spooled_count;
+    if (removal->finishes_upgrade) {
+        call->warning =
+            "this removal has finished the upgrade: no node can go back to the former release";
+        answer.notice = rpc_notice_format(
+            (struct rpc_notice){.warning = span_text(call->warning), .remark = SPAN("")},
+            &call->arena);
+    }
     rpc_call_finish(call, &answer.base);
     return true;
 }
@@ -390,6 +415,8 @@ static void admin_node_remove(struct rpc_call *call, const Admin__RemoveNodeRequ
     }
     struct node_removal *removal = arena_zeroed(&call->arena, sizeof(*removal));
     removal->name = request->name;
+    removal->finishes_upgrade = node_is_last_to_upgrade(
+        replica_view(services_context_of(call)->replica), request->name);
     for (size_t i = 0; i < all.count; i++)
         if (!all.nodes[i].is_self && strcmp(all.nodes[i].name, request->name) == 0) {
             removal->id = all.nodes[i].id;

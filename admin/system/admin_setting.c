@@ -9,6 +9,7 @@
 #include "base/util/cleanup.h"
 #include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/config/node_config.h"
+#include "cluster/services/config/setting_level.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/core/services_propose.h"
 #include "cluster/services/ils/ils_store.h"
@@ -66,6 +67,8 @@ static Admin__Setting *setting_make(struct rpc_call *call, const struct settings
         strbuf_add_text(&text, SETTING_MASK);
     }
     setting->value = setting_text(call, &text);
+    char *why = setting_level_explain(view, key->name, setting->value, &call->arena);
+    setting->why_inactive = why ? why : setting->why_inactive;
     strbuf_clear(&text);
     setting_range(key, &text);
     setting->range = setting_text(call, &text);
@@ -109,7 +112,9 @@ static void setting_answer(struct rpc_call *call, const struct settings_key *key
 {
     struct cluster_settings values;
     cluster_settings_get(&values, replica_view(services_context_of(call)->replica));
-    rpc_call_finish(call, &setting_make(call, key, &values)->base);
+    const Admin__Setting *setting = setting_make(call, key, &values);
+    call->warning = setting->why_inactive;
+    rpc_call_finish(call, &setting->base);
 }
 
 static bool setting_accepts(struct rpc_call *call, const struct settings_key *key,

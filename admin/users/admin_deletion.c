@@ -9,6 +9,7 @@
 #include "base/sys/log.h"
 #include "base/util/decimal.h"
 #include "base/util/utf8.h"
+#include "cluster/services/config/setting_level.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/core/services_propose.h"
 #include "cluster/services/directory/directory_account.h"
@@ -180,9 +181,12 @@ static struct deletion *deletion_find(struct rpc_call *call, const char *kind, c
 static void deletion_fail_unknown(struct rpc_call *call, const struct deletion *d)
 {
     const bool is_final = read_grace(services_context_view(call)).period_us == 0;
+    const char *inactive = setting_level_explain_stored(services_context_view(call),
+                                                        READ_GRACE_SETTING, &call->arena);
 
     rpc_call_fail(call, RPC_STATUS_NOT_FOUND,
-                  is_final
+                  inactive ? inactive
+                  : is_final
                       ? "deletion is final in this cluster; see the setting " READ_GRACE_SETTING
                       : "presencectl deleted list",
                   "no removed %s %.*s is in its grace period", read_removal_kind_name(d->kind),

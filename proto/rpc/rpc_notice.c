@@ -17,17 +17,24 @@ char *rpc_notice_format(struct rpc_notice notice, struct arena *arena)
     return arena_text(arena, strbuf_span(&text));
 }
 
-struct rpc_notice rpc_notice_of(const ProtobufCMessage *reply)
+static const char *notice_field(const ProtobufCMessage *reply, const char *name)
 {
     const ProtobufCFieldDescriptor *field =
-        protobuf_c_message_descriptor_get_field_by_name(reply->descriptor, "notice");
-    const char *value = "";
+        protobuf_c_message_descriptor_get_field_by_name(reply->descriptor, name);
 
-    if (field && field->type == PROTOBUF_C_TYPE_STRING &&
-        field->label != PROTOBUF_C_LABEL_REPEATED)
-        value = *(char *const *)((const char *)reply + field->offset);
+    return field && field->type == PROTOBUF_C_TYPE_STRING &&
+                   field->label != PROTOBUF_C_LABEL_REPEATED
+               ? *(char *const *)((const char *)reply + field->offset)
+               : "";
+}
+
+struct rpc_notice rpc_notice_of(const ProtobufCMessage *reply)
+{
+    const char *value = notice_field(reply, "notice");
+
     if (!span_has_prefix(span_text(value), SPAN(WARNING_PREFIX)))
-        return (struct rpc_notice){.warning = SPAN(""), .remark = span_text(value)};
+        return (struct rpc_notice){.warning = span_text(notice_field(reply, "why_inactive")),
+                                   .remark = span_text(value)};
     value += strlen(WARNING_PREFIX);
     const size_t size = strcspn(value, "\n");
     return (struct rpc_notice){.warning = span_of(value, size),

@@ -9,8 +9,11 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 from archive_query import query, texts
 from cases import case, expect, wait_for
+from clusterwork import REFUSED, USAGE, says
+from jobs import document
 from people import bare
-from released import PREVIOUS, released_build
+from provisioning import findings
+from released import PREVIOUS, RELEASE_0_4_0, released_build
 from server import Cluster
 from wire import signed_in
 
@@ -74,6 +77,50 @@ def on_a_single_node():
 @case
 def on_three_nodes_and_a_new_one():
     try_go_back_and_finish(3)
+
+
+def begin_trial(cluster, release):
+    """Returns the only node, which defers the upgrade."""
+    node = cluster.fresh(has_old_defaults=True)
+    new, node.build = node.build, released_build(release)
+    node.start().stop()
+    node.build = new
+    node.write_config(DEFER)
+    return node.start()
+
+
+@case
+def removing_the_last_deferring_node_warns():
+    with contextlib.closing(Cluster(0)) as cluster:
+        first = begin_trial(cluster, PREVIOUS)
+        (first.folder / "users.csv").write_text("USER ID\nann")
+        job = document(first, "bulk", "insert", first.folder / "users.csv")
+        says(first.ctl("job", "undo", job["name"], "--yes", may_fail=True), REFUSED, "upgrade")
+        second = cluster.add()
+        cluster.wait_well()
+        expect("upgrade" not in second.ctl("node", "remove", "n2", may_fail=True).stderr)
+        says(second.ctl("node", "remove", "n1", may_fail=True), USAGE, "finishes the upgrade")
+        first.process.allow(3)
+        says(second.ctl("node", "remove", "n1", "--yes"), 0, "has finished the upgrade")
+
+
+@case
+def settings_without_effect_say_so():
+    with contextlib.closing(Cluster(0)) as cluster:
+        node = begin_trial(cluster, RELEASE_0_4_0)
+        words = "has no effect until the upgrade is finished on n1"
+        expect(not node.ctl("setting", "set", "deletion.grace_days", "0").stderr)
+        for name, value in (("failover.hand_over_vote", "true"), ("deletion.grace_days", "7")):
+            says(node.ctl("setting", "set", name, value), 0, f"warning: {name} {words}")
+            expect(f"{name} {words}" in node.ctl("check", "recommended", may_fail=True).stdout)
+        expect("recommended.inactive" in findings(node, "recommended"))
+        says(node.ctl("deleted", "list"), 0, "final in this cluster until the upgrade")
+        says(node.ctl("deleted", "restore", "user", "ann", may_fail=True), REFUSED, words)
+        node.stop()
+        node.write_config()
+        node.start()
+        wait_for("the upgrade", lambda: not findings(node, "recommended"))
+        expect(not node.ctl("setting", "get", "deletion.grace_days").stderr)
 
 
 if __name__ == "__main__":

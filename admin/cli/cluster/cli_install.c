@@ -153,6 +153,8 @@ static void install_node_file(const struct cli_install *node, bool has_address,
     strbuf_printf(out, "# All keys: presenced.yaml(5).\nname: \"%s\"\n%s%s", node->name,
                   node->is_witness ? "role: witness\n" : "",
                   node->is_telephony ? "kind: telephony\n" : "");
+    if (node->defers_upgrade)
+        strbuf_add_text(out, "defer_upgrade: true\n");
     if (node->site)
         strbuf_printf(out, "site: \"%s\"\n", node->site);
     strbuf_printf(out,

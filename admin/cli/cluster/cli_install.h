@@ -15,7 +15,7 @@ struct cli_install {
     const char *listen;      /* an IP address, or NULL */
     const char *cert_file, *key_file; /* NULL: those of that node */
     unsigned public_port;             /* of the public URL; 0: none */
-    bool is_witness, is_telephony, is_console_local, is_secure;
+    bool is_witness, is_telephony, is_console_local, is_secure, defers_upgrade;
 
     /* Set by cli_install_check(). */
     char address[46]; /* the host's first IP address */

@@ -15,6 +15,7 @@
 #include "base/sys/settings.h"
 #include "base/util/cleanup.h"
 #include "presenced/admin/v1/admin.rpc.h"
+#include "proto/rpc/rpc_status.h"
 
 enum {
     ADDRESSES_MAX = 8,
@@ -286,9 +287,26 @@ static int cli_node_list(struct cli_command *command)
     return CLI_EXIT_OK;
 }
 
+static void cli_node_warn_of_upgrade(struct cli_command *command, const char *name)
+{
+    const Admin__ListNodesRequest request = ADMIN__LIST_NODES_REQUEST__INIT;
+    CLEANUP(cli_client_reply_done) struct cli_reply reply = {0};
+    const Admin__ListNodesResponse *all =
+        CLI_TRY(command->client, NodeService_List, &request, &reply);
+
+    for (size_t i = 0; reply.status == RPC_STATUS_OK && i < all->n_nodes; i++)
+        if (all->nodes[i]->is_last_to_upgrade && strcmp(all->nodes[i]->name, name) == 0)
+            cli_output_error(
+                "to keep a trial upgrade, first add a node with setup --defer-upgrade",
+                "warning: removing %s finishes the upgrade, and no node can go back then",
+                name);
+}
+
 static int cli_node_remove(struct cli_command *command)
 {
     const char *name = command->args[0];
+    if (!command->is_yes)
+        cli_node_warn_of_upgrade(command, name);
     const int refused = cli_command_confirm(command, "remove node", name);
     if (refused != 0)
         return refused;

@@ -74,6 +74,8 @@ static const char *setup_find_conflict(const struct setup *s)
         return "a node that joins gets its domain and its users from the cluster";
     if (s->node.is_witness && s->node.public_port)
         return "a witness does not serve the public URL";
+    if (s->node.defers_upgrade && !s->join)
+        return "--defer-upgrade needs --join";
     if (s->node.beside && !s->node.is_witness)
         return "--beside needs --witness";
     if (!s->join && (command->token || s->node.is_witness))
@@ -114,6 +116,7 @@ static const char *setup_read_options(struct setup *s)
         .key_file = cli_command_flag(command, "key"),
         .is_witness = cli_command_flag(command, "witness") != NULL,
         .is_telephony = cli_command_flag(command, "telephony") != NULL,
+        .defers_upgrade = cli_command_flag(command, "defer-upgrade") != NULL,
         .is_secure = cli_command_flag(command, "secure") != NULL,
         .is_console_local = cli_command_flag(command, "local-console") != NULL};
     if (s->node.site &&
@@ -496,6 +499,7 @@ static const struct cli_flag setup_flags[] = {
     {"key", "FILE", "Its private key, PEM.", NULL},
     {"admin", "USER", "With --domain: the first administrator; asks for a password.", NULL},
     {"join", "HOST[:PORT]", "Join this node's cluster; asks for a token unless --token.", NULL},
+    {"defer-upgrade", NULL, "With --join: keep the command level of a trial upgrade.", NULL},
     {"for-restore", NULL, "Leave the node empty, for cluster restore.", NULL},
     {"running", NULL, "The node runs already; set up its cluster unless that has users.", NULL},
     {"secure", NULL, "No SIP without TLS; a new cluster also gets the safe settings.", NULL},

@@ -4,6 +4,7 @@
 #include "admin/cli/core/cli_pages.h"
 #include "base/util/cleanup.h"
 #include "base/util/decimal.h"
+#include "presenced/admin/v1/admin.rpc.h"
 #include "presenced/admin/v1/deletion.rpc.h"
 #include "presenced/admin/v1/retention.rpc.h"
 
@@ -58,16 +59,26 @@ static void deleted_rows(struct cli_table *table, const void *answer)
     }
 }
 
-static void deleted_print_expired(const Admin__RetentionSize *expired, const char *search)
+static void deleted_print_expired(struct cli_command *command,
+                                  const Admin__RetentionSize *expired, const char *search)
 {
+    Admin__GetSettingRequest request = ADMIN__GET_SETTING_REQUEST__INIT;
+    CLEANUP(cli_client_reply_done) struct cli_reply reply = {0};
+
     for (size_t i = 0; i < expired->n_purged; i++)
         if (strcasestr(expired->purged[i], search))
             cli_output_line("purged: archive %s", expired->purged[i]);
     if (expired->summary[0] && !search[0])
         cli_output_line("expired or purged, and not yet erased: %s", expired->summary);
-    if (expired->grace_days == 0)
-        cli_output_line(
-            "deletion is final in this cluster; see the setting deletion.grace_days");
+    if (expired->grace_days > 0)
+        return;
+    request.name = UNCONST("deletion.grace_days");
+    const Admin__Setting *setting =
+        CLI_TRY(command->client, SettingService_Get, &request, &reply);
+    cli_output_line("deletion is final in this cluster%s",
+                    setting && setting->why_inactive[0]
+                        ? " until the upgrade is finished"
+                        : "; see the setting deletion.grace_days");
 }
 
 static int cli_deleted_list(struct cli_command *command)
@@ -89,7 +100,7 @@ static int cli_deleted_list(struct cli_command *command)
                                      .header_count = COUNT_OF(headers), .extra_key = "expired",
                                      .extra = &expired->base, .add_rows = deleted_rows});
     if (command->format == CLI_TABLE || command->format == CLI_WIDE)
-        deleted_print_expired(expired, request.search);
+        deleted_print_expired(command, expired, request.search);
     return exit_code;
 }
 

@@ -1,0 +1,56 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/services/config/setting_level.h"
+
+#include "base/util/cleanup.h"
+#include "base/util/macros.h"
+#include "base/util/strbuf.h"
+#include "replication/raft/level.h"
+#include "replication/read/read.h"
+#include "replication/read/read_node.h"
+
+static const struct setting_level setting_levels[] = {
+    {"federation.enabled", LEVEL_FEDERATION, "false"},
+    {"compliance.record_all", LEVEL_COMPLIANCE, "false"},
+    {"replication.leader_site", LEVEL_NODE_SITES, ""},
+    {"rooms.default_large_above", LEVEL_LARGE_ROOMS, "0"},
+    {"deletion.grace_days", LEVEL_GRACE, "0"},
+    {"failover.hand_over_vote", LEVEL_PAIR, "false"},
+    {"federation.with_peers", LEVEL_PEER_FEATURES, "false"},
+};
+
+const struct setting_level *setting_level_at(size_t n)
+{
+    return n < COUNT_OF(setting_levels) ? &setting_levels[n] : NULL;
+}
+
+char *setting_level_explain(const struct statedb_view *view, const char *name,
+                            const char *value, struct arena *arena)
+{
+    CLEANUP(strbuf_done) struct strbuf text = {0};
+    const struct setting_level *row = NULL;
+
+    for (size_t n = 0; (row = setting_level_at(n)) && strcmp(row->name, name) != 0;)
+        n++;
+    if (!row || strcmp(value, row->idle_value) == 0)
+        return NULL;
+    READ_EACH (read_node_table, it, view, NULL) {
+        if (it.row->is_removed || it.row->epoch == 0 || it.row->level >= row->level)
+            continue;
+        if (text.size == 0)
+            strbuf_printf(&text, "%s has no effect until the upgrade is finished on %s", name,
+                          it.row->name);
+        else
+            strbuf_printf(&text, ", %s", it.row->name);
+    }
+    return text.size ? arena_text(arena, strbuf_span(&text)) : NULL;
+}
+
+char *setting_level_explain_stored(const struct statedb_view *view, const char *name,
+                                   struct arena *arena)
+{
+    READ_OWNED Store__SettingRow *row = NULL;
+
+    return read_setting(view, name, &row) == 1
+               ? setting_level_explain(view, name, row->value, arena)
+               : NULL;
+}
