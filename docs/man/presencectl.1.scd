@@ -397,6 +397,9 @@ and *update*.
 *job list*, *job show*|*wait*|*cancel* _JOB_
 	LDAP syncs and bulk jobs, with their errors by line.
 
+*job undo* _JOB_ [--yes]
+	Take back a bulk job. What was changed since then stays.
+
 *peer token* [_NAME_] [--valid _DURATION_]
 	Create a single-use token with which another central cluster becomes a peer.
 
