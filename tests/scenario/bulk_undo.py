@@ -137,7 +137,8 @@ def imported_contacts_leave_both_lists():
     bulk("import-contacts", header, f"{ann},{ben},Ben,Old")
     before = [contacts(server(), name) for name in names]
     rows = [f"{ann},{ben},Benny,New", f"{ben},{ann},Ann,A", f"{ann},{cy},,A", f"{ann},{cy},,B"]
-    job = bulk("import-contacts", header, *rows, f"{cy},{ann},,", f"{ann},{dee},,", f"{ann},{eve},,")
+    rows += [f"{cy},{ann},,", f"{ann},{dee},,", f"{ann},{eve},,"]
+    job = bulk("import-contacts", header, *rows)
     bulk("import-contacts", header, f"{eve},{ann},Mine,")
     undone = ended(undo(job), updated=6)
     before[0][eve], before[4][ann] = ("from", "", []), ("to", "Mine", [])
