@@ -439,7 +439,7 @@ static bool partial_is_complete(struct partial *p, const char *counts)
     return p->refused == 0 ||
            object_value_fail(&p->error, RPC_STATUS_ABORTED, "repeat this command",
                              "%" PRIu64 " messages or records were not added, because their "
-                                        "archives changed meanwhile; %s",
+                             "archives changed meanwhile; %s",
                              p->refused, counts);
 }
 
