@@ -12,6 +12,7 @@ enum {
     LEADING_LINES_MAX = 4,    /* empty lines before a request (RFC 9112, 2.2) */
     INPUT_SLACK = 64 * 1024,  /* pipelined behind a request that is being served */
     OVERHEAD_MAX = 16 * 1024, /* allowed chunk sizes, extensions and trailers ... */
+    DISCARD_MAX = 32 << 20,   /* bytes; see http1_discard_body() */
     OVERHEAD_FACTOR = 8       /* ... plus this times the body, so one-byte chunks pass */
 };
 
@@ -31,6 +32,7 @@ struct http1 {
     bool is_too_big;  /* the body is too large to buffer */
     bool is_taken;    /* the handler streams the body */
     size_t body_size; /* body bytes so far */
+    size_t unread;    /* bytes to discard before the connection closes */
     struct strbuf in, out;
     size_t body_wire_size; /* bytes of the body phase, framing included */
     struct strbuf target, name, value;
@@ -181,6 +183,7 @@ static int http1_on_complete(llhttp_t *parser)
 {
     struct http1 *h = parser->data;
     h->is_complete = true;
+    h->unread = 0;
     h->is_keep_alive = llhttp_should_keep_alive(parser);
     return HPE_PAUSED;
 }
@@ -351,7 +354,7 @@ static void http1_begin(struct http1 *h)
     h->parser.data = h;
     h->is_head_done = h->is_complete = h->is_continue_due = h->is_value = false;
     h->is_keep_alive = h->is_streamed = h->is_taken = h->is_too_big = false;
-    h->body_wire_size = h->body_size = 0;
+    h->body_wire_size = h->body_size = h->unread = 0;
     strbuf_clear(&h->target);
     strbuf_clear(&h->name);
     strbuf_clear(&h->value);
@@ -491,12 +494,27 @@ void http1_free(struct http1 *h)
 
 int http1_receive(struct http1 *h, struct span bytes)
 {
+    h->unread -= MIN(h->unread, bytes.size);
     if (h->phase == PHASE_DONE)
         return 0; /* discard input after the last response */
     if (h->in.size + bytes.size > HTTP_MSG_HEAD_MAX + h->body_max + INPUT_SLACK)
         return ERR_TOO_BIG;
     strbuf_add(&h->in, bytes);
     return http1_read(h);
+}
+
+void http1_discard_body(struct http1 *h)
+{
+    /* llhttp counts content_length down. */
+    const uint64_t rest = h->parser.flags & F_CHUNKED ? DISCARD_MAX : h->parser.content_length;
+
+    if (!h->is_complete && rest <= DISCARD_MAX)
+        h->unread = rest - MIN(rest, h->in.size);
+}
+
+bool http1_is_discarding(const struct http1 *h)
+{
+    return h->unread > 0;
 }
 
 void http1_set_body_max(struct http1 *h, size_t body_max)
@@ -518,7 +536,7 @@ void http1_fetch(struct http1 *h, struct strbuf *out)
 
 bool http1_is_done(const struct http1 *h)
 {
-    return h->phase == PHASE_DONE;
+    return h->phase == PHASE_DONE && h->unread == 0;
 }
 
 struct span http1_rest(const struct http1 *h)

@@ -39,6 +39,12 @@ void http1_set_body_max(struct http1 *h, size_t body_max);
 /* Bytes of the request's body received so far. */
 size_t http1_body_size(const struct http1 *h);
 
+/* Call before responding to a request whose body may be unfinished. The connection is then done
+ * only when the rest has arrived, up to 32 MiB. A client that is still sending when the
+ * connection closes would not see the response. */
+void http1_discard_body(struct http1 *h);
+bool http1_is_discarding(const struct http1 *h);
+
 /* Moves the pending output to out. */
 void http1_fetch(struct http1 *h, struct strbuf *out);
 

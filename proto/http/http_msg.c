@@ -4,6 +4,7 @@
 #include <assert.h>
 #include <stdio.h>
 
+#include "base/util/decimal.h"
 #include "base/util/err.h"
 
 void http_msg_done(struct http_msg *m)
@@ -83,6 +84,12 @@ struct span http_msg_find(const struct http_msg *m, const char *name)
         if (span_is(m->fields[i].name, name))
             return m->fields[i].value;
     return SPAN_NONE;
+}
+
+uint64_t http_msg_declared_size(const struct http_msg *m)
+{
+    uint64_t size = 0;
+    return decimal_u64(http_msg_find(m, "content-length"), &size) == 0 ? size : 0;
 }
 
 size_t http_msg_count(const struct http_msg *m, const char *name)

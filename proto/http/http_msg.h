@@ -52,6 +52,9 @@ int http_msg_set_target(struct http_msg *m, struct span target);
 /* The value of the first field of a name (lower case), or SPAN_NONE. */
 struct span http_msg_find(const struct http_msg *m, const char *name);
 
+/* The value of Content-Length, or 0. */
+uint64_t http_msg_declared_size(const struct http_msg *m);
+
 /* How many fields have this name. */
 size_t http_msg_count(const struct http_msg *m, const char *name);
 

@@ -23,9 +23,6 @@
 #include "proto/http/http1.h"
 
 enum {
-    /* An oversized body is read and dropped up to this size. A client that is still sending
-     * when the connection closes would not see the reply. */
-    HTTPD_DISCARD_MAX = 32 << 20,
     HTTPD_BUFFERED_MAX = 128 << 20, /* all request bodies larger than HTTPD_BODY_DEFAULT */
     HTTPD_STATUS_CLASSES = 4,       /* 2xx to 5xx */
 };
@@ -183,6 +180,16 @@ static size_t httpd_body_limit(const struct httpd_call *call)
     return route && route->body_max ? route->body_max : HTTPD_BODY_DEFAULT;
 }
 
+/* An oversized request is answered without waiting for the rest of its body. */
+static void httpd_check_size(struct httpd_call *call, uint64_t size)
+{
+    if (size <= httpd_body_limit(call))
+        return;
+    call->refusal = call->refusal ? call->refusal : 413;
+    call->state = HTTPD_COMPLETE;
+    httpd_drop_body(call);
+}
+
 static void httpd_on_request(struct http_exchange *x, void *arg)
 {
     httpd_call_new(arg, x)->state = HTTPD_COMPLETE;
@@ -191,13 +198,7 @@ static void httpd_on_request(struct http_exchange *x, void *arg)
 static bool httpd_on_head(struct http_exchange *x, void *arg)
 {
     struct httpd_call *call = httpd_call_new(arg, x);
-    const struct http_msg *m = &call->request.message;
-    uint64_t length = 0;
-    (void)decimal_u64(http_msg_find(m, "content-length"), &length);
-    if (!call->refusal && length > httpd_body_limit(call))
-        call->refusal = 413;
-    if (length > HTTPD_DISCARD_MAX)
-        call->state = HTTPD_COMPLETE;
+    httpd_check_size(call, http_msg_declared_size(&call->request.message));
     return true;
 }
 
@@ -209,10 +210,9 @@ static void httpd_on_body(struct http_exchange *x, struct span bytes, void *arg)
     if (call->state != HTTPD_RECEIVING)
         return;
     call->received += bytes.size;
-    if (span_is_none(bytes) || call->received > HTTPD_DISCARD_MAX)
+    if (span_is_none(bytes))
         call->state = HTTPD_COMPLETE;
-    if (!call->refusal && call->received > httpd_body_limit(call))
-        call->refusal = 413;
+    httpd_check_size(call, call->received);
     if (!call->refusal && call->received > HTTPD_BODY_DEFAULT) {
         call->buffered += bytes.size;
         c->server->buffered += bytes.size;
@@ -288,6 +288,7 @@ static void httpd_advance(struct httpd_connection *c)
         return;
     call->state = HTTPD_HANDLING;
     wheel_cancel(loop_wheel(c->server->config.loop), &c->deadline);
+    http1_discard_body(c->http);
     httpd_dispatch(call);
 }
 
@@ -296,10 +297,8 @@ void httpd_serve(struct httpd *server, struct http_exchange *x,
 {
     const struct httpd_request origin = {.peer = *peer, .is_tls = true};
     struct httpd_call *call = httpd_call_take(server, &origin, x);
-    if (!call->refusal && call->request.message.body.size > httpd_body_limit(call)) {
-        call->refusal = 413;
-        httpd_drop_body(call);
-    }
+    const struct http_msg *m = &call->request.message;
+    httpd_check_size(call, MAX(m->body.size, http_msg_declared_size(m)));
     httpd_dispatch(call);
 }
 

@@ -11,7 +11,7 @@
 struct httpd_relay_call;
 
 enum {
-    HTTPD_RELAY_BODY_MAX = 512 << 10, /* bytes; no route behind a relay may allow more */
+    HTTPD_RELAY_BODY_MAX = 8 << 20, /* bytes; no route behind a relay may allow more */
     /* Bytes of all requests without a response yet, and again of all unfinished bodies beyond
      * their first HTTPD_BODY_DEFAULT. */
     HTTPD_RELAY_SIZE_MAX = 128 << 20,

@@ -216,7 +216,7 @@ static void c2s_received(struct span bytes, void *arg)
     if (!c->stream || bytestream_is_closing(c->stream))
         return;
     c2s_parser_lru_up(c);
-    if (!c->web || !c2s_web_is_taking(c->web)) /* uploads have their own limits */
+    if (!c->web || !c2s_web_is_taking(c->web)) /* with their own limits */
         c2s_charge(c, bytes.size);
     if (c->channel)
         loop_timer_after(c->service->config.loop, &c->deadline, C2S_PARK_MS);

@@ -34,15 +34,15 @@ struct c2s_web {
     struct http_exchange *waiting; /* waits for the response to `call` */
     struct bosh_call *call;
     struct httpd_relay_call *relayed; /* waits for the web services */
-    struct httpd_relay_body body;     /* of a request for them, while is_relaying_body */
-    bool is_relaying_body;
-    void *admission;            /* of a forwarded WebSocket's client */
-    struct upload_put *put;     /* upload in progress */
-    struct upload_get *get;     /* download in progress */
-    struct http_exchange *page; /* gets a file of the web client */
-    struct span page_rest;      /* what remains to be sent of it */
-    bool is_known;              /* it has served an authenticated client */
-    bool is_big_body;           /* counted in big_body_count */
+    struct http_exchange *relaying;   /* a request for them whose body is arriving */
+    struct httpd_relay_body body;     /* of that request */
+    void *admission;                  /* of a forwarded WebSocket's client */
+    struct upload_put *put;           /* upload in progress */
+    struct upload_get *get;           /* download in progress */
+    struct http_exchange *page;       /* gets a file of the web client */
+    struct span page_rest;            /* what remains to be sent of it */
+    bool is_known;                    /* it has served an authenticated client */
+    bool is_big_body;                 /* counted in big_body_count */
     bool is_refused; /* closes after its 503, so that the client chooses a node again */
     struct websocket socket;
     enum websocket_code code; /* WebSocket close code */
@@ -192,7 +192,7 @@ bool c2s_web_is_busy(const struct c2s_web *w)
 
 bool c2s_web_is_taking(const struct c2s_web *w)
 {
-    return w->put != NULL;
+    return w->put || w->relaying || w->relayed || (w->http && http1_is_discarding(w->http));
 }
 
 /* ---- Files ------------------------------------------------------------------------------ */
@@ -257,27 +257,41 @@ static bool web_opened(struct http_exchange *x, void *arg)
     const struct sockaddr_storage peer = c2s_web_client_address(c, x);
     if (is_file)
         c->web->put = upload_put_begin(c, x);
-    c->web->is_relaying_body = c->service->config.relay &&
-                               edge_policy_has(&peer, EDGE_PUBLIC) &&
-                               edge_policy_is_public_service(&peer, x->request.path);
-    return c->web->put || c->web->is_relaying_body;
+    if (c->service->config.relay && edge_policy_has(&peer, EDGE_PUBLIC) &&
+        edge_policy_is_public_service(&peer, x->request.path))
+        c->web->relaying = x;
+    return c->web->put || c->web->relaying;
+}
+
+static void web_end_relayed_body(struct c2s *c)
+{
+    struct http_exchange *x = STEAL(c->web->relaying);
+    if (httpd_relay_end_body(c->service->config.relay, &c->web->body))
+        web_requested(x, c);
+    else
+        http_msg_answer(x, 503, "text/plain", SPAN("Too many large requests.\n"));
+}
+
+/* The service refuses an oversized request without the rest of its body. */
+static void web_check_relayed_size(struct c2s *c)
+{
+    const struct http_msg *m = &c->web->relaying->request;
+    if (MAX(m->body.size, http_msg_declared_size(m)) <= HTTPD_RELAY_BODY_MAX)
+        return;
+    http1_discard_body(c->web->http);
+    web_end_relayed_body(c);
 }
 
 static void web_received(struct http_exchange *x, struct span bytes, void *arg)
 {
-    const struct c2s *c = arg;
+    struct c2s *c = arg;
     struct c2s_web *w = c->web;
-    if (w->put) {
+    if (w->put)
         upload_put_received(w->put, bytes);
-    } else if (w->is_relaying_body && !span_is_none(bytes)) {
+    else if (w->relaying && !span_is_none(bytes))
         httpd_relay_add_body(c->service->config.relay, &w->body, x, bytes);
-    } else if (w->is_relaying_body) {
-        w->is_relaying_body = false;
-        if (httpd_relay_end_body(c->service->config.relay, &w->body))
-            web_requested(x, arg);
-        else
-            http_msg_answer(x, 503, "text/plain", SPAN("Too many large requests.\n"));
-    }
+    else if (w->relaying)
+        web_end_relayed_body(c);
 }
 
 static void web_file(struct c2s *c, struct http_exchange *x)
@@ -352,7 +366,7 @@ static void web_cancelled(struct http_exchange *x, void *arg)
         c->web->call->arg = NULL;
     c->web->call = NULL;
     httpd_relay_cancel(STEAL(c->web->relayed));
-    if (c->web->is_relaying_body)
+    if (STEAL(c->web->relaying))
         (void)httpd_relay_end_body(c->service->config.relay, &c->web->body);
     c->web->page = NULL;
     if (c->web->put)
@@ -448,8 +462,10 @@ void c2s_web_received(struct c2s *c, struct span bytes)
     }
     web_limit_body(c);
     const int rc = http1_receive(w->http, bytes);
+    if (rc == 0 && w->relaying)
+        web_check_relayed_size(c);
     web_count_body(c,
-                   !w->is_known && !w->is_relaying_body &&
+                   !w->is_known && !w->relaying &&
                        http1_body_size(w->http) > c->service->config.limits.sign_in_stanza_max);
     c2s_web_flush(c);
     if (rc < 0)

@@ -30,7 +30,7 @@ void c2s_web_free(struct c2s *c); /* also if c has no web state */
 
 /* Whether it is waiting for the server rather than the client, or is transferring a file. */
 bool c2s_web_is_busy(const struct c2s_web *w);
-/* Whether it is receiving an upload. */
+/* Whether it is receiving an upload, or a request for the web services. */
 bool c2s_web_is_taking(const struct c2s_web *w);
 
 /* TCP has acknowledged all output. */

@@ -131,7 +131,7 @@ static void bodies_are_cut_or_dropped_and_uncounted(void **state)
     struct httpd_relay_body body = {0};
     struct http_exchange x = {0};
     (void)state;
-    for (size_t i = 0; i < 100; i++)
+    for (size_t i = 0; i < HTTPD_RELAY_BODY_MAX / sizeof(bytes) + 2; i++)
         httpd_relay_add_body(&relay, &body, &x, span_of(bytes, sizeof(bytes)));
     assert_int_equal(x.request.body.size, HTTPD_RELAY_BODY_MAX + 1);
     assert_true(httpd_relay_end_body(&relay, &body));
