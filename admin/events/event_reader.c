@@ -190,6 +190,9 @@ static void event_reader_send_row(const struct event_reader *r,
         subject.former_user = UNCONST(it->former_user);
         subject.team = UNCONST(it->team);
         subject.room = UNCONST(it->room);
+        subject.session_id = it->session_id;
+        subject.occupant = UNCONST(it->occupant);
+        subject.reason = UNCONST(it->reason);
         event.subject = &subject;
     }
     event_reader_send(r, it->name, &event);

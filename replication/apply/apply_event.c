@@ -22,6 +22,22 @@ void apply_event(struct apply *a, const char *name, struct span subject, struct 
     apply_event_add(a, name, &row);
 }
 
+void apply_event_session(struct apply *a, const char *name, const Store__SessionRow *session)
+{
+    Store__FeedRow row = STORE__FEED_ROW__INIT;
+
+    row.user = session->user;
+    if (apply_has_level(a, LEVEL_COMPLETE_EVENTS))
+        row.session_id = session->session_id;
+    apply_event_add(a, name, &row);
+}
+
+void apply_event_room_changed(struct apply *a, struct span room, struct span member)
+{
+    if (apply_has_level(a, LEVEL_COMPLETE_EVENTS))
+        apply_event(a, "room.changed", room, member);
+}
+
 void apply_event_node(struct apply *a, const Store__NodeEventRow *event)
 {
     Store__FeedRow row = STORE__FEED_ROW__INIT;

@@ -7,4 +7,7 @@
 
 /* subject: a user, team or room. member: a user of that team, or empty. */
 void apply_event(struct apply *a, const char *name, struct span subject, struct span member);
+void apply_event_session(struct apply *a, const char *name, const Store__SessionRow *session);
+/* "room.changed", from LEVEL_COMPLETE_EVENTS. member: whose affiliation changed, or empty. */
+void apply_event_room_changed(struct apply *a, struct span room, struct span member);
 void apply_event_node(struct apply *a, const Store__NodeEventRow *event);

@@ -22,9 +22,22 @@ static const char *read_event_of_occupant(Store__RoomEvent__Cause cause)
 {
     if (cause == STORE__ROOM_EVENT__CAUSE__ENTERED)
         return "room.entered";
-    if (cause == STORE__ROOM_EVENT__CAUSE__RIGHTS)
+    if (cause == STORE__ROOM_EVENT__CAUSE__RIGHTS || cause == STORE__ROOM_EVENT__CAUSE__RENAMED)
         return "room.changed";
     return cause >= STORE__ROOM_EVENT__CAUSE__LEFT ? "room.left" : NULL;
+}
+
+static const char *read_event_reason(Store__RoomEvent__Cause cause)
+{
+    static const char *const reasons[] = {
+        [STORE__ROOM_EVENT__CAUSE__LEFT] = "left",
+        [STORE__ROOM_EVENT__CAUSE__ENDED] = "ended",
+        [STORE__ROOM_EVENT__CAUSE__KICKED] = "kicked",
+        [STORE__ROOM_EVENT__CAUSE__BANNED] = "banned",
+        [STORE__ROOM_EVENT__CAUSE__UNAFFILIATED] = "unaffiliated",
+        [STORE__ROOM_EVENT__CAUSE__MEMBERS_ONLY] = "members-only",
+    };
+    return (size_t)cause < COUNT_OF(reasons) && reasons[cause] ? reasons[cause] : "";
 }
 
 static const char *read_event_name(const Store__FeedRow *row)
@@ -63,6 +76,13 @@ bool read_event_rows_next(struct read_event_rows *it)
     it->room = span_has_prefix(name, SPAN("room.")) ? row->user : "";
     it->former_user = span_is(name, "user.renamed") ? row->user : "";
     it->user = it->team[0] || it->room[0] || it->former_user[0] ? row->contact : row->user;
+    const bool has_occupant =
+        row->kind == STORE__FEED_ROW__KIND__ROOM_OCCUPANT && row->room && row->room->occupant;
+    it->occupant = has_occupant ? row->room->occupant->address : "";
+    it->reason = has_occupant ? read_event_reason(row->room->cause) : "";
+    it->session_id = has_occupant || span_has_prefix(name, SPAN("session."))
+                         ? row->session_id
+                         : (ProtobufCBinaryData){0};
     it->node_event =
         span_is(name, "node.changed") ? span_of(row->body.data, row->body.len) : SPAN_NONE;
     return true;

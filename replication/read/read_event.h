@@ -24,6 +24,8 @@ struct read_event_rows {
     struct read_event_position next;              /* after this row */
     const char *name;                             /* NULL: the row is not an event */
     const char *user, *former_user, *team, *room; /* "" unless they apply */
+    const char *occupant, *reason;                /* the same */
+    ProtobufCBinaryData session_id;               /* or empty */
     struct span node_event;                       /* a packed NodeEventRow, or empty */
 };
 struct read_event_rows read_event_rows_open(const struct statedb_view *view,

@@ -14,6 +14,7 @@ import cases
 from cases import case, expect, wait_for
 from occupations import set_invisible
 from peers import peer
+from occupant import entered
 from provisioning import ctl_json, web_session
 from server import ADMIN_PORT, DOMAIN, Server
 from wire import signed_in
@@ -37,9 +38,9 @@ def session(role):
     return made
 
 
-def ask(path, role="presence", body=None, headers=None, **query):
+def ask(path, role="presence", body=None, headers=None, verb=None, **query):
     return session(role).request(
-        "POST" if body else "GET", f"https://{node().address}:{ADMIN_PORT}/v1/{path}",
+        verb or ("POST" if body else "GET"), f"https://{node().address}:{ADMIN_PORT}/v1/{path}",
         params=query, json=body, headers=headers, stream=True, timeout=60)
 
 
@@ -52,6 +53,7 @@ class Reader:
         self.response = started.enter_context(ask(FOLLOW, role, **query))
         expect(self.response.ok, self.response.status_code)
         self.lines, self.last_id = self.response.iter_lines(None), None
+        self.subjects = []
 
     def until(self, last):
         """The events up to that one, as words and without domains."""
@@ -59,7 +61,9 @@ class Reader:
         for event in map(json.loads, self.lines):
             expect("error" not in event, event)
             self.last_id = event["eventId"]
-            values = (event.get("presence") or event.get("subject") or {}).values()
+            fields = event.get("presence") or event.get("subject") or {}
+            self.subjects.append({"name": event["eventName"], **fields})
+            values = (v for key, v in fields.items() if key not in ("sessionId", "occupant"))
             text = " ".join([event["eventName"], *(v.partition("@")[0] for v in values if v)])
             if text != "stream.heartbeat":
                 seen.append(text)
@@ -154,7 +158,7 @@ def changes_have_names_and_outlast_a_restart():
     expect(all(event in rest for event in (
         "user.created erin", "session.started erin", "room.created den", "room.entered erin den",
         "team.created desk", "team.joined erin desk", "team.left erin desk", "team.removed desk",
-        "user.disabled erin", "session.ended erin", "room.left erin den", "room.removed den",
+        "user.disabled erin", "session.ended erin", "room.left erin den ended", "room.removed den",
         "user.enabled erin")), seen)
     node().stop()
     node().start()
@@ -167,6 +171,45 @@ def changes_have_names_and_outlast_a_restart():
     cluster = first_id.partition("-")[0]
     for lost in ("7-1-0-0-0", f"{cluster}-0-0-0-0", f"{cluster}-99999999-0-0-0"):
         expect(len(Reader("viewer", kinds=kinds, after=lost).until("stream.reset")) == 1)
+
+
+@case
+def events_keep_a_copy_of_a_room_right():
+    room = f"copy@conference.{DOMAIN}"
+    node().add_users("fay", "gus")
+    node().ctl("room", "add", "copy", "gus")
+    reader = Reader("viewer", kinds=["session", "room"])
+    reader.until("stream.reset")
+    desk, phone = (signed_in(node(), "fay", resource) for resource in ("desk", "phone"))
+    gus = signed_in(node(), "gus")
+    for wire, nick in ((desk, "Fay"), (phone, "Fay"), (gus, "Gus")):
+        entered(wire, room, nick)
+    sessions = ask("sessions", "viewer", user="fay").json()["sessions"]
+    ids = {one["resource"]: one["sessionId"] for one in sessions}
+    reader.until("room.entered gus copy")
+    phone.leave()
+    reader.until("room.left fay copy ended")
+    node().ctl("room", "affiliate", "copy", "fay", "outcast")
+    expect("room.changed fay copy" in reader.until("room.left fay copy banned"), reader.subjects)
+    for resource, names in (
+            ("phone", ["session.started", "room.entered", "session.ended", "room.left"]),
+            ("desk", ["session.started", "room.entered", "room.left"])):
+        events = [one for one in reader.subjects if one.get("sessionId") == ids[resource]]
+        expect([one["name"] for one in events] == names, reader.subjects)
+        expect(events[-1]["occupant"] == f"fay@{DOMAIN}/{resource}", events)
+    node().ctl("team", "join", "copiers", "dave")
+    for number, change in enumerate((
+            lambda: node().ctl("room", "update", "copy", "--subject", "By the API"),
+            lambda: gus.send(
+                f"<message to='{room}' type='groupchat'><subject>b</subject></message>"),
+            lambda: ask(f"rooms/{room}", "admin", {"addTeams": ["copiers"]}, verb="PATCH"),
+            lambda: node().ctl("team", "remove", "copiers", "--yes"))):
+        change()
+        expect(reader.until("room.changed copy") == ["room.changed copy"], number)
+    gus.send(f"<presence to='{room}/Gustav'/>")
+    reader.until("room.changed gus copy")
+    for wire in (desk, gus):
+        wire.leave()
 
 
 @case

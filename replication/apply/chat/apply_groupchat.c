@@ -5,6 +5,7 @@
 #include "base/util/strbuf.h"
 #include "proto/archive/stored_payload.h"
 #include "replication/apply/apply.h"
+#include "replication/apply/apply_event.h"
 #include "replication/apply/chat/apply_archive.h"
 #include "replication/apply/chat/apply_message.h"
 #include "replication/apply/chat/apply_occupant.h"
@@ -43,6 +44,7 @@ static void groupchat_set_subject(struct apply *a, const struct groupchat *g)
     subject.message = a->index;
     g->room.row->subject = &subject;
     apply_room_row_put(a, &g->room);
+    apply_event_room_changed(a, g->room.name, SPAN_NONE);
 }
 
 static enum refusal groupchat_post(struct apply *a, const struct groupchat *g)

@@ -4,6 +4,7 @@
 #include "base/util/cleanup.h"
 #include "proto/rpc/rpc_message.h"
 #include "replication/apply/apply.h"
+#include "replication/apply/apply_event.h"
 #include "replication/apply/chat/apply_message.h"
 #include "replication/apply/chat/apply_occupant.h"
 #include "replication/apply/chat/apply_retraction.h"
@@ -588,6 +589,8 @@ void apply_room_change(struct apply *a, const Store__RoomChange *c)
         room_set_subject(a, &ch);
     if (c->vcard)
         room_set_vcard(a, &ch);
+    if (c->subject || c->archive || c->n_added_teams + c->n_removed_teams > 0)
+        apply_event_room_changed(a, ch.room.name, SPAN_NONE);
     if ((c->config || c->is_created) && apply_peers(a)->n_ids > 0) {
         apply_room_row_put(a, &ch.room);
         apply_homes_room_changed(a, ch.room.name, ch.room.row);

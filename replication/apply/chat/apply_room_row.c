@@ -359,6 +359,8 @@ void apply_room_row_put_member(struct apply *a, struct apply_room_row *room,
         apply_delete(a, KEYSPACE_ROOMS);
     room_row_reserve(a, room->name, address, former ? former->nick : "",
                      is_member ? member->nick : "");
+    if (member->affiliation != (former ? former->affiliation : ROOM_PRIVILEGE_NONE))
+        apply_event_room_changed(a, room->name, address);
     if (is_member == (former != NULL))
         return;
     keyspace_mention(&a->key, a->group, address, KEYSPACE_MENTION_ROOM, room->name);

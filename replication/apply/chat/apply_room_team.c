@@ -2,6 +2,7 @@
 #include "replication/apply/chat/apply_room_team.h"
 
 #include "replication/apply/apply.h"
+#include "replication/apply/apply_event.h"
 #include "replication/apply/chat/apply_occupant.h"
 #include "replication/apply/chat/room_privilege.h"
 #include "replication/apply/user/apply_team.h"
@@ -170,6 +171,8 @@ static void room_team_replace(struct apply *a, const char *team, const char *add
             apply_room_row_set_team(a, &room, added, true);
         if (removed)
             apply_room_row_set_team(a, &room, removed, false);
+        if (added || removed)
+            apply_event_room_changed(a, room.name, SPAN_NONE);
         room_team_refresh_all(a, &room);
         apply_occupant_settle(a, &room);
     }

@@ -314,7 +314,7 @@ void apply_session_forget(struct apply *a, struct span user)
         const Store__SessionRow *row =
             apply_session_find(a, keyspace_tail(ids.rows[i].key, KEYSPACE_SESSION_SIZE));
         if (row && !row->ended_us)
-            apply_event(a, "session.ended", user, SPAN_NONE);
+            apply_event_session(a, "session.ended", row);
         if (row) {
             apply_occupant_end(a, row);
             apply_session_erase(a, row);
@@ -425,7 +425,7 @@ static void session_row_bind(struct apply *a, const Store__SessionClaim *c)
     row->is_resumable = c->is_resumable;
     row->claimed_us = a->stamp_us;
     row->has_mark_rows = true;
-    apply_event(a, "session.started", span_text(c->user), SPAN_NONE);
+    apply_event_session(a, "session.started", row);
     apply_session_put(a, row);
     keyspace_session_of(&a->key, a->group, span_text(c->user), session_row_id(row));
     apply_put_bytes(a, KEYSPACE_SESSIONS_OF, SPAN(""));

@@ -2,6 +2,7 @@
 #include "replication/apply/peer/apply_room_mirror.h"
 
 #include "base/util/cleanup.h"
+#include "replication/apply/apply_event.h"
 #include "replication/apply/chat/apply_dedupe.h"
 #include "replication/apply/chat/apply_groupchat.h"
 #include "replication/apply/chat/apply_message.h"
@@ -303,6 +304,7 @@ static void mirror_message(struct apply *a, struct apply_room_row *room,
     subject.message = a->index;
     room->row->subject = &subject;
     apply_room_row_put(a, room);
+    apply_event_room_changed(a, room->name, SPAN_NONE);
 }
 
 /* Refuses an occupant whose session id belongs to another local user. If the session has ended
