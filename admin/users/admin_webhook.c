@@ -3,12 +3,15 @@
 
 #include <openssl/sha.h>
 
+#include "admin/users/webhook_status.h"
 #include "base/sys/entropy.h"
 #include "base/util/cleanup.h"
 #include "base/util/decimal.h"
 #include "base/util/hex.h"
+#include "base/util/utc_time.h"
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/config/public_url.h"
+#include "cluster/services/core/services_context.h"
 #include "cluster/services/directory/directory_account.h"
 #include "cluster/services/directory/directory_domain.h"
 #include "cluster/services/directory/directory_user.h"
@@ -21,6 +24,7 @@
 #include "replication/read/read_removal.h"
 #include "replication/read/read_room.h"
 #include "replication/read/read_team.h"
+#include "replication/replica.h"
 
 enum { WEBHOOK_SECRET_SIZE = 24 }; /* random bytes */
 
@@ -142,6 +146,17 @@ static bool webhook_check_destination(struct object_edit *edit, Admin__Webhook *
     return true;
 }
 
+static bool webhook_stage_removal(struct object_edit *edit)
+{
+    const Admin__Webhook *former = edit->former;
+
+    (void)object_edit_put(edit);
+    if (read_node_has_level(edit->view, LEVEL_WEBHOOK_STATUS))
+        object_batch_delete(edit->batch, &kinds_webhook_status, span_text(former->uuid))
+            ->is_required = false;
+    return true;
+}
+
 static bool webhook_stage(struct object_edit *edit)
 {
     CLEANUP(strbuf_done) struct strbuf occupant = {0};
@@ -149,7 +164,7 @@ static bool webhook_stage(struct object_edit *edit)
     struct address address;
 
     if (!hook)
-        return object_edit_put(edit);
+        return webhook_stage_removal(edit);
     if (!read_node_has_level(edit->view, LEVEL_WEBHOOKS))
         return object_value_fail(&edit->error, RPC_STATUS_FAILED_PRECONDITION, NULL,
                                  "webhooks are not available until all nodes are upgraded");
@@ -195,11 +210,79 @@ static void webhook_follow_user(const struct statedb_view *view, struct object_b
     }
 }
 
+/* ---- Status ----------------------------------------------------------------------------- */
+
+#define WEBHOOK_LOST     "destination lost"
+#define WEBHOOK_REFUSING "refusing"
+
+/* hook: as the API returns it, so without the field that binds its destination. */
+static void webhook_complete(struct services_context *services, void *object,
+                             struct arena *arena)
+{
+    const struct statedb_view *view = replica_view(services->replica);
+    Admin__Webhook *hook = object, *stored = NULL;
+    const Admin__WebhookStatus *status = webhook_status_read(view, hook->uuid, arena);
+
+    hook->last_success_us = status->success_us;
+    hook->last_refusal_us = status->refusal_us;
+    hook->refusal_reason = status->refusal;
+    if (OBJECT_READ(view, kinds_webhook, span_text(hook->name), arena, &stored) != 1)
+        return;
+    const bool has_destination = stored->room[0] || stored->user[0] || stored->team[0];
+    if (!has_destination || (hook->enabled && !admin_webhook_follow(view, stored, arena)))
+        hook->status = UNCONST(WEBHOOK_LOST);
+    else if (!hook->enabled)
+        hook->status = UNCONST("disabled");
+    else if (webhook_status_is_refusing(status))
+        hook->status = UNCONST(WEBHOOK_REFUSING);
+    else
+        hook->status = UNCONST(status->success_us ? "ok" : "unused");
+}
+
+static void webhook_check_one(struct check_report *c, const Admin__Webhook *hook)
+{
+    CLEANUP(strbuf_done) struct strbuf text = {0};
+    char time[UTC_TIME_SIZE];
+
+    strbuf_printf(&text, "%s: %s", hook->name, hook->status);
+    if (hook->last_success_us)
+        strbuf_printf(&text, "; last success at %s",
+                      utc_time_format(hook->last_success_us, UTC_TIME_RFC3339, time));
+    if (hook->last_refusal_us)
+        strbuf_printf(&text, "; last refusal at %s with %s",
+                      utc_time_format(hook->last_refusal_us, UTC_TIME_RFC3339, time),
+                      hook->refusal_reason);
+    if (strcmp(hook->status, WEBHOOK_LOST) == 0)
+        check_report_add(
+            c, "webhooks.destination", hook->enabled ? CHECK_REPORT_WARN : CHECK_REPORT_PASS,
+            "presencectl webhook update sets another destination", "%s", text.data);
+    else
+        check_report_add(
+            c, "webhooks.posts",
+            strcmp(hook->status, WEBHOOK_REFUSING) == 0 ? CHECK_REPORT_WARN : CHECK_REPORT_PASS,
+            "correct the cause and post again, or disable the webhook", "%s", text.data);
+}
+
+static void webhook_check(struct check_report *c)
+{
+    OBJECT_EACH (kinds_webhook, stored, replica_view(c->services->replica), NULL) {
+        CLEANUP(arena_wipe) struct arena arena = {0};
+        Admin__Webhook hook = *stored;
+        webhook_complete(c->services, &hook, &arena);
+        webhook_check_one(c, &hook);
+    }
+}
+
+static const struct check_report_family webhook_checks[] = {
+    {.name = "webhooks", .run = webhook_check}};
+
 static const struct object_hooks webhook_hooks[] = {
     {.kind = &kinds_webhook,
      .stage = webhook_stage,
+     .complete = webhook_complete,
      .committed = webhook_committed,
      .follow_user = webhook_follow_user},
 };
 
-const struct services_module admin_webhook_module = {SERVICES_HOOKS(webhook_hooks)};
+const struct services_module admin_webhook_module = {SERVICES_HOOKS(webhook_hooks),
+                                                     SERVICES_CHECKS(webhook_checks)};

@@ -64,6 +64,7 @@ static inline const struct check_family *check_family_at(size_t n)
         {"push", "Push notifications", true, CHECK_FAMILY_LOCAL_S},
         {"pws", "The Presence Web Service", false, CHECK_FAMILY_REMOTE_S},
         {"edge", "Remote access", true, CHECK_FAMILY_REMOTE_S},
+        {"webhooks", "Refused posts and lost destinations", true, CHECK_FAMILY_LOCAL_S},
     };
     return n < COUNT_OF(all) ? &all[n] : NULL;
 }

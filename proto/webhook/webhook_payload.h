@@ -1,19 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The text of a request to an incoming webhook.
  *
- * The body is the JSON of Slack's incoming webhooks (text, blocks and attachments) or of
- * Alertmanager's webhook_configs (alerts). Other fields, and fields of another type, are
- * ignored. Slack's links and three entities become plain text; no other markup is interpreted.
- * Pure. */
+ * The body (webhook_body.h) has Slack's format (webhook_slack.h), Alertmanager's or Grafana's
+ * (webhook_alerts.h), or only a title and a message. The text has the whole post, or says how
+ * much is missing. Pure; threads: any. */
 #pragma once
 
 #include "base/util/strbuf.h"
 
 enum {
-    WEBHOOK_PAYLOAD_SIZE_MAX = 256 << 10, /* bytes of a body */
-    WEBHOOK_PAYLOAD_TEXT_MAX = 10000,     /* bytes; a longer text is cut, and ends with "..." */
+    WEBHOOK_PAYLOAD_SIZE_MAX = 8 << 20, /* bytes of a body */
+    WEBHOOK_PAYLOAD_TEXT_MAX = 10000,   /* bytes of its text */
 };
 
-/* Writes UTF-8 without NUL to the empty buffer. Returns NULL, or why the body has no message.
- */
-const char *webhook_payload_text(struct span body, struct strbuf *out);
+/* Writes UTF-8 without NUL to the empty buffer. Returns true with the message's text, or false
+ * with the reason why the body has none. A reason never quotes the body. */
+bool webhook_payload_text(struct span body, struct strbuf *out);

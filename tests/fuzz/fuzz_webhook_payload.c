@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The body of a webhook's request; its text is UTF-8 without NUL, and within the limit. */
+/* The body of a webhook's request; its text or refusal is UTF-8 without NUL, and within the
+ * limit. */
 #include <stdlib.h>
 
 #include "base/util/utf8.h"
@@ -11,9 +12,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct strbuf text = {0};
 
-    if (!webhook_payload_text(span_of(data, size), &text) &&
-        (text.size == 0 || text.size > WEBHOOK_PAYLOAD_TEXT_MAX ||
-         strlen(text.data) != text.size || !utf8_is_valid(strbuf_span(&text))))
+    (void)webhook_payload_text(span_of(data, size), &text);
+    if (text.size == 0 || text.size > WEBHOOK_PAYLOAD_TEXT_MAX ||
+        strlen(text.data) != text.size || !utf8_is_valid(strbuf_span(&text)))
         abort();
     strbuf_done(&text);
     return 0;

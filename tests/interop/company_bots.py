@@ -68,6 +68,7 @@ def alertmanager_posts_to_a_room():
     config = yaml_block(steps, 2).replace("URL", url)
     slack = config[config.index("    webhook_configs"):].replace("webhook_", "slack_").replace(
         "- url", "- title_link: ''\n        api_url")
+    slack = re.sub(r" *max_alerts:.*\n", "", slack)
     (you.folder / "alertmanager.yml").write_text(config + slack)
     with running_on(you, "prometheus-alertmanager --config.file=alertmanager.yml --storage.path=am "
                     "--web.listen-address=127.0.0.1:9093 --cluster.listen-address="):
@@ -75,7 +76,7 @@ def alertmanager_posts_to_a_room():
             wait_for("Alertmanager", lambda: listens("127.0.0.1", 9093), LIMIT_S)
         company().follow(commands(steps, 3), "you")
         erin().wait("message", sender, "groupchat", "[FIRING] DiskFull instance=db1")
-        erin().wait("message", sender, "groupchat", "[FIRING:1]  (DiskFull db1)")
+        erin().wait("message", sender, "groupchat", "[FIRING:1] DiskFull (db1)")
     url = re.search(r"https://\S+", company().follow(commands(page + "Replace")))[0]
     company().follow(adapted(commands(page + "Post from"), {"URL": url}), "you")
     erin().wait("message", sender, "groupchat", "The backup is done")

@@ -4,18 +4,25 @@
 
 import contextlib
 import functools
+import http.client
+import json
 import pathlib
+import re
+import ssl
 import sys
+import urllib.parse
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 from cases import case, expect, wait_for
 from clusterwork import REFUSED, says
-from provisioning import ctl_json, web_session
-from server import DOMAIN, Server
-from wire import show, signed_in
+from occupant import entered
+from provisioning import ctl_json, findings, web_session
+from server import DOMAIN, Cluster, Server
+from wire import CLIENT, show, signed_in
 
 ROOM = f"ops@conference.{DOMAIN}"
+BODY_MAX, LIMIT_S = 8 << 20, 40
 stack = contextlib.ExitStack()
 
 
@@ -36,6 +43,20 @@ def post(url, text, status=200, **options):
         reply = session.post(url, json={"text": text, "username": "alice"}, **options)
     expect(reply.status_code == status, reply.status_code, reply.text)
     return reply
+
+
+def expect_size_limit(url):
+    """A sender gets the refusal whether it sends the whole body first, or never ends it."""
+    post(url, "x" * (BODY_MAX - 100))
+    parts = urllib.parse.urlsplit(url)
+    tls = ssl.create_default_context(cafile=node().pki / "ca.pem")
+    length, chunked = {"Content-Length": str(BODY_MAX + 1)}, {"Transfer-Encoding": "chunked"}
+    whole = b"x" * (BODY_MAX + 1)
+    for body, headers in ((whole, length), (None, length), (b"fffffff\r\n" + whole, chunked)):
+        with contextlib.closing(http.client.HTTPSConnection(parts.netloc, context=tls)) as link:
+            link.request("POST", parts.path, body, headers)
+            reply = link.getresponse()
+            expect((reply.status, reply.read()) == (413, b"the body is larger than 8 MiB\n"))
 
 
 @case
@@ -114,12 +135,72 @@ def bad_input_is_refused():
     node().ctl("room", "add", "brief", "alice")
     url = add("Slow", "--room", "brief", "--per-minute", 3)
     post(url.rpartition("/")[0] + "/", "no secret", 404)
-    post(url, "x" * (256 << 10), 413)
-    post(url, "x" * (255 << 10))
+    expect_size_limit(url)
     post(url, "", 400)
     node().ctl("room", "remove", "brief", "--yes")
     post(url, "gone", 410)
     expect(0 < int(post(url, "too many", 429).headers["Retry-After"]) <= 21, "Retry-After")
+
+
+@case
+def a_room_learns_once_of_posts_beyond_the_rate():
+    node().ctl("room", "add", "storm", "alice")
+    url, room = add("Storm", "--room", "storm", "--per-minute", 2), f"storm@conference.{DOMAIN}"
+    alice = signed_in(node(), "alice")
+    entered(alice, room, "alice")
+    with web_session(node()) as session:
+        statuses = [session.post(url, json={"text": "\x1b[31mred"}).status_code for _ in range(30)]
+    expect(statuses == [200] * 2 + [429] * 28, statuses)
+    texts = [alice.until(lambda e: e.get("from") == f"{room}/Storm (webhook)", LIMIT_S).findtext(
+        CLIENT + "body") for _ in range(3)]
+    expect(texts[0].endswith("[31mred"), texts)
+    expect(texts[2] == "[28 posts were refused, because this webhook accepts 2 a minute]", texts)
+    alice.leave()
+
+
+@case
+def config_apply_prints_a_new_url():
+    document = json.dumps({"webhook": [{"name": "Applied", "room": "ops"}]})
+    printed = node().ctl("config", "apply", "-f", "-", "--yes", stdin=document).stdout
+    post(re.search(r"https://\S+", printed)[0], "applied")
+
+
+@case
+def every_node_shows_the_last_outcomes():
+    def shown(status):
+        def read():
+            hook = ctl_json(other, "webhook", "show", "CI")
+            return hook.get("status") == status and hook
+        return wait_for(status, read, LIMIT_S)
+
+    def log_index():
+        return max(int(one["appliedIndex"]) for one in first.status()["nodes"])
+
+    with contextlib.closing(Cluster(2)) as cluster, web_session(cluster.nodes[0]) as session:
+        first, other = cluster.nodes
+        first.add_users("alice")
+        first.ctl("room", "add", "ops", "alice")
+        url = ctl_json(first, "webhook", "add", "CI", "--room", "ops", "--per-minute", 6000)["url"]
+        shown("unused")
+        session.post(url, data={"payload": '{"text": "a form"}'}).raise_for_status()
+        success_us = shown("ok")["lastSuccessUs"]
+        before = log_index()
+        for _ in range(200):
+            expect(session.post(url, data='{"text" "confidential"}').status_code == 400)
+        hook, reason = shown("refusing"), "400: the body is not valid JSON: ':' expected, in line 1"
+        expect(hook["refusalReason"].startswith(reason), hook)
+        expect(hook["lastSuccessUs"] == success_us, hook)
+        expect(log_index() - before < 20, "entries for 200 refusals:", log_index() - before)
+        expect(reason in findings(other, "webhooks")["webhooks.posts"])
+        log = first.log.read_text()
+        expect(0 < log.count("a post was refused") < 20 and "confidential" not in log, log)
+        session.post(url, json={"text": "corrected"}).raise_for_status()
+        expect(shown("ok")["refusalReason"].startswith(reason) and not findings(other, "webhooks"))
+        first.ctl("room", "remove", "ops", "--yes")
+        shown("destination lost")
+        expect("destination lost" in other.ctl("webhook", "list").stdout)
+        expect(list(findings(other, "webhooks")) == ["webhooks.destination"])
+        other.ctl("webhook", "remove", "CI", "--yes")
 
 
 @case
@@ -128,8 +209,9 @@ def it_works_at_the_public_url():
     node().ctl("setting", "set", "web.public_url", public)
     url = add("Cloud", "--room", "ops")
     expect(url.startswith(public), url)
-    post(url, "from outside")
-    post(url, "x" * (256 << 10), 413)
+    expect_size_limit(url)
+    wait_for("the refusal", lambda: ctl_json(node(), "webhook", "show", "Cloud")[
+        "refusalReason"].startswith("413"), LIMIT_S)
 
 
 if __name__ == "__main__":

@@ -10,6 +10,7 @@
 #include "presenced/admin/v1/admin.rpc.h"
 #include "presenced/admin/v1/object.pb-c.h"
 #include "proto/rpc/object/object_rules.h"
+#include "proto/rpc/rpc_notice.h"
 
 enum {
     CLI_CHANGE_SECRETS = OBJECT_SECRET | OBJECT_PASSWORD,
@@ -368,6 +369,10 @@ static bool cli_change_send(struct cli_change *c, const struct config_file_item 
     const char *method = o->now || object_kind_is_singleton(kind) ? "Update" : "Create";
     if (!cli_change_call(c, cli_client_method(kind->service, method), request))
         return false;
+    /* A new webhook's URL is shown only there. */
+    const struct span remark = c->is_dry ? SPAN("") : rpc_notice_of(c->reply.answer).remark;
+    if (remark.size > 0)
+        strbuf_printf(&o->details, "\n    note: %.*s", SPAN_ARG(remark));
     cli_change_report(c, "%c %s%s%s%s", o->now ? '~' : '+', kind->noun, kind->list ? " " : "",
                       kind->list ? item->name : "", strbuf_span(&o->details).ptr);
     return true;

@@ -20,6 +20,14 @@ static const struct object_field webhook_fields[] = {
      .flags = OBJECT_SECRET | OBJECT_READ_ONLY | OBJECT_UNIQUE},
     {"bound_at", "The log index at which it got its destination; empty: its version.",
      .flags = OBJECT_SECRET | OBJECT_READ_ONLY},
+    {"status", "ok, unused, disabled, refusing (its last post), or destination lost.",
+     .flags = OBJECT_READ_ONLY | OBJECT_COLUMN, .section = "Status"},
+    {"last_success_us", "When a post was last stored. It can be a minute behind.",
+     .flags = OBJECT_READ_ONLY | OBJECT_TIME | OBJECT_COLUMN, .option = "last-success"},
+    {"last_refusal_us", "When a post was last refused. It can be a minute behind.",
+     .flags = OBJECT_READ_ONLY | OBJECT_TIME, .option = "last-refusal"},
+    {"refusal_reason", "The HTTP status and the reason of that refusal.",
+     .flags = OBJECT_READ_ONLY},
 };
 
 const struct object_kind kinds_webhook = {
@@ -33,6 +41,13 @@ const struct object_kind kinds_webhook = {
     .clusters = OBJECT_ON_CENTRAL,
 };
 
-static const struct object_kind *const webhook_kinds[] = {&kinds_webhook};
+const struct object_kind kinds_webhook_status = {
+    .id = 251,
+    .title = "webhook status",
+    OBJECT_TYPE(kinds_webhook_status, admin__webhook_status),
+};
+
+static const struct object_kind *const webhook_kinds[] = {&kinds_webhook,
+                                                          &kinds_webhook_status};
 
 const struct object_kind_table kinds_webhook_table = OBJECT_KINDS(webhook_kinds);

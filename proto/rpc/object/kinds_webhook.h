@@ -8,4 +8,5 @@
 #define KINDS_WEBHOOK_PATH "/hooks/" /* the secret follows */
 
 OBJECT_KIND_DECLARE(kinds_webhook, Admin__Webhook);
+OBJECT_KIND_DECLARE(kinds_webhook_status, Admin__WebhookStatus);
 extern const struct object_kind_table kinds_webhook_table;

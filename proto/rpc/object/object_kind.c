@@ -32,7 +32,7 @@ static const struct object_kind_table *const kind_tables[] = {
     &kinds_proxy_table,     /* 230 to 234 */
     &kinds_branding_table,  /* 235 to 239 */
     &kinds_feed_table,      /* 240 to 249 */
-    &kinds_webhook_table,   /* 250 */
+    &kinds_webhook_table,   /* 250 to 254 */
 };
 
 const struct object_kind *object_kind_at(size_t n)

@@ -166,7 +166,7 @@ export function Collection({
         id={`${kind.service}_List`}
         values={{ prefix }}
         list="objects"
-        topics={[kind.type]}
+        topics={[kind.type, `${kind.type}Status`]}
         rowKey={(object) => object.uuid || object.name}
         columns={[[t("Name"), name, "name"], ...columns]}
         empty={

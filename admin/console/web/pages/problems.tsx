@@ -46,6 +46,7 @@ const PAGES = new Map(
     push: ["objects/push-app"],
     pws: ["pws"],
     edge: ["objects/edge"],
+    webhooks: ["objects/webhook"],
     "ldap.authentication": ["ldap", "objects/ldapauth"],
     "endpoints.profile": ["objects/profile", "objects/ucservice"],
     "endpoints.edge": ["objects/edge"],

@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Reads the body of a webhook's request: JSON, or a form whose field `payload` has the JSON,
+ * percent-encoded or not. The content type plays no part, because scripts rarely set it.
+ *
+ * Common faults of scripts are repaired. The encoding is found as in charset.h. A line break or
+ * another control character may stand in a string. A NUL, a byte without a character and half
+ * of a surrogate pair become U+FFFD. Pure. */
+#pragma once
+
+#include <jansson.h>
+
+#include "base/util/strbuf.h"
+
+enum { WEBHOOK_BODY_VALUES_MAX = 400000 }; /* a parsed value takes up to 250 bytes */
+
+/* Returns a new reference, or NULL with the reason in `why`. Each number becomes a string, so
+ * that it keeps its digits. */
+json_t *webhook_body_load(struct span body, struct strbuf *why);
