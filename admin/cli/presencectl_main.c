@@ -31,6 +31,7 @@
 #include "admin/cli/config/cli_recommend.h"
 #include "admin/cli/config/cli_setting.h"
 #include "admin/cli/core/cli_command.h"
+#include "admin/cli/core/cli_lookup.h"
 #include "admin/cli/core/cli_object.h"
 #include "admin/cli/diagnosis/cli_check.h"
 #include "admin/cli/diagnosis/cli_diag.h"
@@ -138,6 +139,8 @@ int main(int argc, char **argv)
         return CLI_EXIT_UNREACHABLE;
     }
     exit_code = command.verb->run(&command);
+    if (exit_code == CLI_EXIT_OK)
+        exit_code = cli_lookup_check_filter(&command);
     cli_client_free(command.client);
     if ((fflush(stdout) != 0 || ferror(stdout)) && exit_code == CLI_EXIT_OK) {
         cli_output_error(NULL, "cannot write the output: %s", strerror(errno));

@@ -56,6 +56,35 @@ def synonyms_lead_to_their_commands():
 
 
 @case
+def a_guessed_command_gets_a_hint():
+    expect(typed("help config set") == typed("setting set --help"), "config set")
+    for line, hint in (("audit log --since 1h --caller nobody", '"log" is no subcommand of "audit"'),
+                       ("audit trail --json", "no subcommand"),
+                       ("user list all", "no subcommand"),
+                       ("user list --online", "session list"), ("user list --rol x", "--role?"),
+                       ("room create x ann --private", "--members-only")):
+        expect(hint in typed(line, 2), line)
+    done = node().ctl("audit", "--", "trail")
+    expect('nothing was found for "trail"' in done.stderr, done)
+
+
+@case
+def it_says_when_it_needs_root():
+    """A private /run has a node's folder with the mode that the package gives it."""
+    if subprocess.run(["unshare", "--mount", "true"], capture_output=True, check=False).returncode:
+        raise cases.Unsupported("it needs root and mount namespaces")
+    for folder, reason in (("presenced/im1", "needs root"), ("presenced", "needs root"),
+                           ("other", "no node is running")):
+        done = subprocess.run(
+            ["unshare", "--mount", "sh", "-ec", f"""mount -t tmpfs none /run; umask 022
+                install -m 755 {node().build}/presencectl /run; mkdir -p -m 750 /run/{folder}
+                setpriv --reuid 65534 --regid 65534 --clear-groups /run/presencectl user list"""],
+            env={"PATH": os.environ["PATH"]}, capture_output=True, text=True, timeout=60,
+            check=False)
+        expect(done.returncode == 3 and reason in done.stderr, folder, done)
+
+
+@case
 def the_examples_are_valid():
     table = (ROOT / "admin/cli/core/cli_words.c").read_text().partition("examples[] = {")[2]
     examples = re.findall(r'"(.*)"', table)

@@ -88,6 +88,7 @@ static int audit_fetch(struct cli_command *command, Admin__ListAuditRecordsReque
             audit_print_csv((const char *[]){"time", "caller", "address", "node", "summary",
                                              "method", "code", "message", "users", "request",
                                              "id"});
+        cli_output_count(page ? page->n_records : 0);
         for (size_t i = 0; page && i < page->n_records && left > 0; i++, left--)
             audit_print_record(out, page->records[i]);
         request->page_token = arena_text(arena, span_text(page ? page->next_page_token : ""));

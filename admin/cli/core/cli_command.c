@@ -20,6 +20,8 @@
 #include "proto/rpc/rpc_json.h"
 #include "proto/rpc/rpc_status.h"
 
+#define RUN_FOLDER "/run/presenced" /* with a folder for each node */
+
 enum { TIMEOUT_STANDARD_S = 60 };
 
 /* ---- The command line ----------------------------------------------------------------- */
@@ -199,8 +201,8 @@ static int option_add(struct cli_command *command, struct arguments *a, const ch
     if (rc > 0)
         return -1;
     const int exit_code = usage_fault(command, "unknown option %.*s", size, argument);
-    if (command->verb && command->verb->flags)
-        (void)fputs("hint: --help lists the options\n", stderr);
+    if (command->verb)
+        cli_lookup_suggest_option(command->verb, span_of(argument, (size_t)size));
     return exit_code;
 }
 
@@ -287,17 +289,17 @@ int cli_command_parse(struct cli_command *command, const struct cli_verb *verbs,
     command_defaults(command);
     struct arguments a = {.argv = argv, .count = argc, .next = 1};
     const char *noun = NULL;
-    bool is_help = argc < 2, is_plain = false;
+    bool is_help = argc < 2;
     while (a.next < a.count) {
         const char *argument = word_as_option(noun, a.argv[a.next++]);
-        if (is_plain || argument[0] != '-' || argument[1] == '\0') {
+        if (command->has_separator || argument[0] != '-' || argument[1] == '\0') {
             const int rc = word_add(command, &noun, argument);
             if (rc >= 0)
                 return rc;
             continue;
         }
         if (strcmp(argument, "--") == 0) {
-            is_plain = true;
+            command->has_separator = true;
         } else if (strcmp(argument, "-h") == 0 || strcmp(argument, "--help") == 0) {
             is_help = true;
         } else if (strcmp(argument, "--help-all") == 0) {
@@ -335,14 +337,27 @@ int cli_command_find_node(struct cli_command *command)
     if (where->node)
         return -1;
     glob_t found = {0};
-    const int rc = glob("/run/presenced/*/admin.sock", 0, NULL, &found);
-    const size_t count = rc == 0 ? found.gl_pathc : 0;
-    if (count == 1)
-        (void)snprintf(command->socket, sizeof(command->socket), "%s", found.gl_pathv[0]);
+    const int rc = glob(RUN_FOLDER "/*", 0, NULL, &found);
+    bool is_denied = access(RUN_FOLDER, R_OK | X_OK) != 0 && errno == EACCES;
+    size_t count = 0;
+    for (size_t i = 0; rc == 0 && i < found.gl_pathc; i++) {
+        char path[CLI_SOCKET_SIZE];
+        (void)snprintf(path, sizeof(path), "%s/admin.sock", found.gl_pathv[i]);
+        if (access(path, F_OK) != 0)
+            is_denied = is_denied || errno == EACCES;
+        else if (++count == 1)
+            memcpy(command->socket, path, sizeof(path));
+    }
     globfree(&found);
     if (count == 1) {
         where->socket = command->socket;
         return -1;
+    }
+    if (count == 0 && is_denied) {
+        cli_output_error("use sudo, or run it as a member of the group presenced",
+                         "this command needs root: this user may not open the node's folder "
+                         "in " RUN_FOLDER);
+        return CLI_EXIT_UNREACHABLE;
     }
     cli_output_error("name one with --socket, --node or PRESENCECTL_NODE",
                      count ? "several nodes are running on this host"

@@ -42,6 +42,7 @@ struct cli_command {
     struct cli_endpoint where;
     char socket[CLI_SOCKET_SIZE]; /* storage for the default path */
     bool has_timeout;             /* --timeout was given */
+    bool has_separator;           /* "--" was given */
     bool is_yes, is_password_stdin, is_revoke, is_standard;
     bool is_daily, is_welcome, is_quiet; /* for announcements */
     const char *domain, *token, *valid;

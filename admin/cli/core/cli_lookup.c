@@ -84,3 +84,53 @@ bool cli_lookup_word(struct cli_command *command, const char **noun, const char 
     lookup_report(&command->all_verbs, *noun, word);
     return false;
 }
+
+void cli_lookup_suggest_option(const struct cli_verb *verb, struct span option)
+{
+    char text[128];
+    size_t count = 0;
+
+    (void)snprintf(text, sizeof(text), "%s %s %.*s", verb->noun, verb->word, SPAN_ARG(option));
+    if (cli_words_synonym(text, 0))
+        (void)fprintf(stderr, "hint: did you mean \"%s\"?\n", cli_words_synonym(text, 0));
+    if (!verb->flags)
+        return;
+    while (verb->flags[count].name)
+        count++;
+    const char **candidates = mem_zeroed(count + 1, sizeof(*candidates));
+    for (size_t i = 0; i < count; i++)
+        candidates[i] = verb->flags[i].name;
+    const char *meant = settings_nearest(span_from(option, 2), candidates);
+    if (meant && !cli_words_synonym(text, 0))
+        (void)fprintf(stderr, "hint: did you mean --%s?\n", meant);
+    (void)fputs("hint: --help lists the options\n", stderr);
+    free(candidates);
+}
+
+int cli_lookup_check_filter(const struct cli_command *command)
+{
+    static const char *const guesses[] = {"all",    "get",  "history", "list",   "log",
+                                          "logs",   "ls",   "online",  "search", "show",
+                                          "status", "tail", "trail",   "view"};
+    CLEANUP(strbuf_done) struct strbuf hint = {0};
+    const struct cli_verb *verb = command->verb;
+
+    if (verb->args_min > 0 || verb->args_max != 1 || command->arg_count != 1 ||
+        !cli_output_is_empty())
+        return CLI_EXIT_OK;
+    const char *word = command->args[0];
+    for (size_t i = 0; i < COUNT_OF(guesses) && !command->has_separator; i++) {
+        if (strcmp(word, guesses[i]) != 0)
+            continue;
+        strbuf_printf(&hint,
+                      "leave it out to list everything, or write \"-- %s\" to search for it",
+                      word);
+        cli_output_error(hint.data,
+                         "\"%s\" is no subcommand of \"%s%s%s\", and matches nothing", word,
+                         verb->noun, verb->word[0] ? " " : "", verb->word);
+        return CLI_EXIT_USAGE;
+    }
+    if (command->format <= CLI_WIDE)
+        cli_output_error(NULL, "nothing was found for \"%s\"", word);
+    return CLI_EXIT_OK;
+}

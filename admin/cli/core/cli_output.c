@@ -94,6 +94,19 @@ void cli_output_json(json_t *json, enum cli_format format)
 
 /* ---- Tables --------------------------------------------------------------------------- */
 
+static bool output_has_list, output_has_entry;
+
+void cli_output_count(size_t entry_count)
+{
+    output_has_list = true;
+    output_has_entry = output_has_entry || entry_count > 0;
+}
+
+bool cli_output_is_empty(void)
+{
+    return output_has_list && !output_has_entry;
+}
+
 struct cli_table *cli_output_table(const char *const *headers, size_t count)
 {
     struct cli_table *t = mem_zeroed(1, sizeof(*t));
@@ -124,6 +137,7 @@ void cli_output_row(struct cli_table *t, const char *const *cells)
 
 void cli_output_print(struct cli_table *t)
 {
+    cli_output_count(scols_table_get_nlines(t->table));
     (void)scols_print_table(t->table);
     scols_unref_table(t->table);
     free(t);

@@ -24,6 +24,11 @@ struct cli_table *cli_output_table(const char *const *headers, size_t count);
 void cli_output_row(struct cli_table *t, const char *const *cells); /* copied */
 void cli_output_print(struct cli_table *t);                         /* and frees */
 
+/* Counts the entries of a list that is printed in another way than as a table. */
+void cli_output_count(size_t entry_count);
+/* Whether the process has printed lists, and none had an entry. */
+bool cli_output_is_empty(void);
+
 /* Prints one line that contains untrusted text, with its control characters replaced. */
 void cli_output_line(const char *format, ...) __attribute__((format(printf, 1, 2)));
 

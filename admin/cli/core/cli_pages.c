@@ -47,6 +47,7 @@ int cli_pages_print(struct cli_command *command, const struct cli_pages *pages)
     if (table) {
         cli_output_print(table);
     } else if (exit_code == CLI_EXIT_OK) {
+        cli_output_count(json_array_size(list));
         if (pages->more_key)
             (void)json_object_set_new(document, pages->more_key, json_false());
         if (pages->extra_key)

@@ -5,7 +5,8 @@
 
 #include "base/util/macros.h"
 
-/* A synonym applies only where the typed word is no command. */
+/* A synonym applies only where the typed word is no command. That of an option is only
+ * suggested. */
 static const struct {
     const char *typed, *meant;
 } words_synonyms[] = {
@@ -46,6 +47,15 @@ static const struct {
     {"room members", "room show"},
     {"node status", "cluster status"},
     {"cluster health", "check"},
+    {"config set", "setting set"},
+    {"config get", "setting get"},
+    {"config list", "setting list"},
+    {"config show", "config export"},
+    {"user list --online", "session list"},
+    {"room add --private", "--members-only --listed false"},
+    {"room update --private", "--members-only --listed false"},
+    {"room add --public", "--listed --members-only false"},
+    {"room update --public", "--listed --members-only false"},
     {"* create", "add"},
     {"* new", "add"},
     {"* register", "add"},
