@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <strings.h>
 
+#include "admin/http/rest_echo.h"
 #include "admin/http/rest_warning.h"
 #include "base/util/decimal.h"
 #include "proto/http/http_params.h"
@@ -203,7 +204,8 @@ static bool rest_request_set(struct rest_request *r, json_t *request,
         return json_array_append_new(former, text) == 0;
     if (!former)
         return json_object_set_new(request, field->name, text) == 0;
-    const bool is_same = json_equal(former, text);
+    const bool is_same =
+        json_equal(former, text) || rest_echo_is_address_of(field, former, value);
     json_decref(text);
     return is_same || rest_request_refuse(
                           r, 400, "%.100s is given twice, with different values", name.ptr);
@@ -276,6 +278,8 @@ bool rest_request_read(struct rest_request *r, const struct http_msg *m,
             r, m, rpc_json_input_field(method->in, SPAN("object"))->descriptor, request);
     else if (request)
         rest_request_take_version(r, m, method->in, request);
+    if (request && !r->route->is_object && strcmp(r->route->verb, "PATCH") == 0)
+        rest_echo_convert(method, request, &r->warning);
     rest_request_name_options(method->in, request);
     const bool is_read = request && rest_request_fill(r, m, method->in, request);
     if (is_read)

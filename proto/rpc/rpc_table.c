@@ -21,6 +21,8 @@ const struct rpc_method *rpc_table_find(const struct rpc_table *t, struct span p
 
 bool rpc_table_allows(const struct rpc_method *method, enum rpc_role role)
 {
+    if (method->is_for_tokens && (role == RPC_ROLE_SENDER || role == RPC_ROLE_PRESENCE))
+        return true;
     if (method->role == RPC_ROLE_SENDER)
         return role == RPC_ROLE_SENDER || role >= RPC_ROLE_HELPDESK;
     return method->reads_messages ? rpc_table_includes(role, method->role)

@@ -36,6 +36,7 @@ struct rpc_method {
     enum rpc_role role;  /* the minimum role */
     bool is_consistent;  /* delayed until the handler sees all acknowledged writes */
     bool reads_messages; /* of any user: always audited, and refused to the help desk */
+    bool is_for_tokens;  /* also allowed to the roles SENDER and PRESENCE */
     bool is_piece;       /* one of many calls of a transfer: logged only on failure */
     /* Called with a request of type `in`, which lives as long as the call, or with NULL to
      * begin a client stream. It ends the call once, now or later, by rpc_call_finish() or

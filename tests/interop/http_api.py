@@ -211,6 +211,70 @@ def reflected(version="v1"):
 
 
 @case
+def every_role_may_use_reflection():
+    def answers(*metadata):
+        tls = grpc.ssl_channel_credentials((node().pki / "ca.pem").read_bytes())
+        options = [("grpc.enable_http_proxy", 0)]
+        with grpc.secure_channel(f"{node().address}:9443", tls, options) as channel:
+            ask = channel.stream_stream("/grpc.reflection.v1.ServerReflection/ServerReflectionInfo")
+            try:
+                return b"PresenceService" in next(ask(iter([b"\x3a\x01*"]), metadata=metadata))
+            except grpc.RpcError as error:
+                return error.code()
+
+    for role in ("presence", "sender", "viewer"):
+        token = max(node().ctl("apitoken", "add", role, "--role", role).stdout.split(), key=len)
+        expect(answers(("authorization", f"Bearer {token}")) is True, role)
+    expect(answers() == grpc.StatusCode.UNAUTHENTICATED, answers())
+
+
+@case
+def replies_can_be_written_back():
+    def state(reply):
+        return {key: reply[key] for key in reply.keys() - {"version", "notice", "warning"}}
+
+    node().add_users("olga")
+    node().ctl("room", "add", "ops", "olga", "--subject", "Hi", "--password-stdin", stdin="pw\n")
+    node().ctl("team", "join", "crew", "olga")
+    node().ctl("group", "add", "pair", node().name, "--ha", "off")
+    node().ctl("webhook", "add", "CI", "--room", "ops")
+    for path, read in (
+        ("/v1/rooms/ops", None),
+        (f"/v1/rooms/ops@conference.{DOMAIN}", None),
+        ("/v1/settings/archive.days", None),
+        ("/v1/settings/block.max", None),
+        ("/v1/webhooks/CI", None),
+        ("/v1/teams/crew", lambda: call("GET", "/v1/teams").json()["teams"][0]),
+        ("/v1/groups/pair", lambda: call("GET", "/v1/groups").json()["groups"][0]),
+    ):
+        get = read or (lambda path=path: call("GET", path).json())
+        before = get()
+        call("PATCH", path, before)
+        expect(state(get()) == state(before), path, before, get())
+    room = call("GET", "/v1/rooms/ops").json()
+    room["options"]["name"] = "Operations"
+    changed = call("PATCH", "/v1/rooms/ops", room).json()
+    expect(changed["name"] == "Operations" and changed["hasPassword"], changed)
+    expect("read-only and ignored: name," in changed["notice"], changed)
+    call("PATCH", "/v1/rooms/ops", room, 409)
+    call("PATCH", "/v1/rooms/op", changed, 400)
+    call("PATCH", "/v1/rooms/ops", {**changed, "colour": "red"}, 400)
+
+
+@case
+def a_user_id_in_mail_form_gets_a_warning():
+    made = call("POST", "/v1/endUsers", {"name": f"ann@{DOMAIN}"}).json()
+    expect(made["address"] in made["notice"] and "set the field address" in made["notice"], made)
+    ben = f"ben@{DOMAIN}"
+    made = call("POST", "/v1/endUsers", {"name": ben, "address": ben}).json()
+    expect(not made["notice"], made)
+    table = node().folder / "users.csv"
+    table.write_text(f"USER ID\ncat@{DOMAIN}\ndan\n")
+    report = node().ctl("bulk", "insert", table, may_fail=True)
+    expect((report.stdout + report.stderr).count("set the field address") == 1, report)
+
+
+@case
 def every_method_has_a_route_and_a_role():
     document = call("GET", "/openapi.json", role=None).json()
     roles = {

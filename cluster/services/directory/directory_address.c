@@ -193,12 +193,22 @@ bool directory_address_stage(struct object_edit *edit)
 
     if (former)
         return strcmp(user->address, former->address) == 0 || rename_stage(edit);
-    const char *address =
-        user->address[0]
-            ? user->address
-            : directory_address_derive(edit->view, user, directory_address_uses_uri(edit->view),
-                                       NULL, edit->arena);
-    return rename_set_address(edit, address ? address : user->directory_uri);
+    if (user->address[0])
+        return rename_set_address(edit, user->address);
+    const char *address = directory_address_derive(
+        edit->view, user, directory_address_uses_uri(edit->view), NULL, edit->arena);
+    if (!rename_set_address(edit, address ? address : user->directory_uri))
+        return false;
+    /* A sync has no field `address`, and its IDs are those of the directory. */
+    if (strstr(user->address, "\\40") && !edit->is_sync) {
+        CLEANUP(strbuf_done) struct strbuf text = {0};
+        strbuf_printf(&text,
+                      "the user ID %s has an @, so its IM address is %s; for another address, "
+                      "set the field address",
+                      user->name, user->address);
+        edit->warning = arena_text(edit->arena, strbuf_span(&text));
+    }
+    return true;
 }
 
 void directory_address_update_objects(const struct statedb_view *view,

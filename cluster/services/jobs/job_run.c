@@ -169,6 +169,8 @@ static Store__ObjectOp *job_stage_edit(struct job_run *run, struct job_item item
         job_report_error(run, item, &edit.error);
         return NULL;
     }
+    if (edit.warning)
+        job_run_report(run, item, "warning", "%s", edit.warning);
     if (run->job->dry_run) {
         job_report_preview(run, item, &edit);
         return NULL;

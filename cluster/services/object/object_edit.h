@@ -33,6 +33,7 @@ struct object_edit {
     /* Results. */
     Store__ObjectOp *op; /* the operation on the object itself */
     const char *notice;  /* for the reply; NULL: none */
+    const char *warning; /* for the reply or a job's report; NULL: none */
     struct object_error error;
 };
 

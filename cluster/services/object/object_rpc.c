@@ -364,6 +364,16 @@ static void object_call_note_switches(struct rpc_call *call, struct object_edit 
     call->warning = arena_text(&call->arena, strbuf_span(&text));
 }
 
+static void object_call_add_warning(struct rpc_call *call, const char *warning)
+{
+    CLEANUP(strbuf_done) struct strbuf text = {0};
+
+    if (call->warning)
+        strbuf_printf(&text, "%s; ", call->warning);
+    strbuf_add_text(&text, warning);
+    call->warning = arena_text(&call->arena, strbuf_span(&text));
+}
+
 static void object_call_attempt(struct rpc_call *call)
 {
     struct object_call *c = call->user;
@@ -377,6 +387,8 @@ static void object_call_attempt(struct rpc_call *call)
         c->edit.op->expected_version = object_rpc_version(call);
     if (is_staged && !c->edit.former)
         object_call_note_switches(call, &c->edit);
+    if (is_staged && c->edit.warning)
+        object_call_add_warning(call, c->edit.warning);
     if (is_staged && hooks->approve)
         hooks->approve(call, &c->edit);
     else
