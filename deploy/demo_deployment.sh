@@ -168,6 +168,11 @@ run_on() { # NODE ARGUMENTS...; the step's log shows the command
     quietly ctl_on "$@"
 }
 
+# The default reserve, 5 % of the disk, is more than a well-filled laptop has free.
+lower_disk_reserve() { # NODE
+    wait_until ctl_on "$1" setting set replication.disk_reserve 256MiB
+}
+
 # A demo needs no backup. A cluster of one node has no other clock to confirm its time, so after
 # a month's pause it would warn for a day.
 prepare_checks() { # NODE
@@ -252,6 +257,7 @@ step_telephony() {
         run_on t1 cluster init --domain "$domain"
         touch "$state/t1/member"
     fi
+    lower_disk_reserve t1
     wait_until ctl_on t1 cluster status
     prepare_checks t1
     recommend t1
@@ -292,6 +298,7 @@ step_ils() {
         run_on t2 cluster init --domain "$domain"
         touch "$state/t2/member"
     fi
+    lower_disk_reserve t2
     wait_until ctl_on t2 cluster status
     prepare_checks t2
     recommend t2
@@ -326,6 +333,7 @@ step_peer() {
         run_on p1 cluster init --domain "$domain"
         touch "$state/p1/member"
     fi
+    lower_disk_reserve p1
     wait_until ctl_on p1 cluster status
     prepare_checks p1
     run_on p1 setting set check.ignored_hosts "$domain"

@@ -19,7 +19,8 @@ const struct impairment_text *impairment_text(enum impairment reason)
                                     "let them connect to it on port 7500: check the firewall "
                                     "and `addresses` in node.yaml"},
         [IMPAIRMENT_DISK_RESERVE] = {"disk_reserve", "the disk is nearly full",
-                                     "free up disk space for data_dir"},
+                                     "free up disk space for data_dir, or lower "
+                                     "replication.disk_reserve"},
         [IMPAIRMENT_NO_PROGRESS] = {"no_progress",
                                     "it cannot commit or apply changes, while other nodes do",
                                     "check its links to the leader, its disk and its load"},

@@ -72,10 +72,27 @@ static void report_no_leader(const struct replica_status *status, struct cluster
                        "%s; %" PRIu64 " messages in the spool", text, report->spooled_count);
 }
 
-static void report_impairment(struct cluster_report *report)
+static void report_disk_hint(const struct replica_status *status, struct cluster_report *report)
+{
+    (void)snprintf(report->hint, sizeof(report->hint),
+                   "%" PRIu64 " MiB are free, and the reserve is %" PRIu64 " MiB: %s",
+                   status->disk_free >> 20, status->free_space_min >> 20,
+                   impairment_text(IMPAIRMENT_DISK_RESERVE)->hint);
+}
+
+static void report_full_disk(const struct replica_status *status, struct cluster_report *report)
+{
+    report_trouble(report, "the disk is nearly full: messages are refused", "");
+    report_disk_hint(status, report);
+}
+
+static void report_impairment(const struct replica_status *status,
+                              struct cluster_report *report)
 {
     const struct impairment_text *text = impairment_text(report->impairment);
     report_trouble(report, text->trouble, text->hint);
+    if (report->impairment == IMPAIRMENT_DISK_RESERVE)
+        report_disk_hint(status, report);
     if (report->is_releasing)
         (void)snprintf(report->trouble, sizeof(report->trouble),
                        "%s, so it has released its clients", text->trouble);
@@ -101,7 +118,7 @@ void admin_status_look(const struct admin_hooks *hooks, struct replica *replica,
         report_trouble(report, "the store has failed",
                        "check the log, repair the disk, restart the node");
     else if (report->impairment)
-        report_impairment(report);
+        report_impairment(&status, report);
     else if (read_cluster(replica_view(replica), &row) != 1)
         report_trouble(
             report, "waiting for the cluster's data",
@@ -114,8 +131,7 @@ void admin_status_look(const struct admin_hooks *hooks, struct replica *replica,
     else if (!status.is_ready)
         report_trouble(report, "starting up", "wait a moment");
     else if (status.disk_free < status.free_space_min)
-        report_trouble(report, "the disk is nearly full: messages are refused",
-                       "free up disk space for data_dir; see presencectl check disk");
+        report_full_disk(&status, report);
     else
         report_checks(hooks, report);
 }

@@ -115,6 +115,9 @@ def check_first_run(trial: Trial, browser: Browser) -> None:
     carol.login("carol", trial.password())
     carol.bind()
     carol.leave()
+    url = node.json("webhook", "add", "CI", "--user", "bob")["url"]
+    post = ("curl", "-fsS", "--cacert", "/var/lib/presenced/secrets/tls.pem", "--noproxy", "*")
+    expect(engine("exec", "presenced-balancer", *post, "-d", '{"text": "hi"}', url).stdout == "ok")
     # A finding about a slow disk ends when the build's writes have been flushed.
     wait_for("a clean check", lambda: node.ctl("check", may_fail=True).returncode == 0, LIMIT_S)
     for name in ("presenced-balancer", node.name):

@@ -106,6 +106,8 @@ def all_disks_reach_their_reserve():
         expect(metric(leader, "store_disk_reserve_bytes") == 1e9 and is_ready(follower))
         expect(not is_ready(follower, "/disk"))
         says(leader.ctl("check", "disk", may_fail=True), DEGRADED, "replication.disk_reserve")
+        says(leader.ctl("cluster", "status", may_fail=True), DEGRADED,
+             "MiB are free, and the reserve is 953 MiB", "replication.disk_reserve")
 
         alice, bob = online(leader, "alice", "a"), online(follower, "bob", "b")
         sees(alice, bob.jid)
