@@ -144,7 +144,7 @@ def backups_are_incremental_expire_and_restore():
             node().ctl("config", "export").stdout,
         ):
             expect(ACCESS_KEY in shown and SECRET_KEY not in shown, shown)
-        audit = node().ctl("audit", "list", "-o", "json").stdout
+        audit = node().ctl("audit", "-o", "json").stdout
         expect(SECRET_KEY not in audit + node().log.read_text(), "the secret key was logged")
         with contextlib.closing(Server(name="fresh")) as fresh:
             before = stored("site")

@@ -58,7 +58,7 @@ def synonyms_lead_to_their_commands():
 @case
 def a_guessed_command_gets_a_hint():
     expect(typed("help config set") == typed("setting set --help"), "config set")
-    for line, hint in (("audit log --since 1h --caller nobody", '"log" is no subcommand of "audit"'),
+    for line, hint in (("audit log --since 1h --caller none", '"log" is no subcommand of "audit"'),
                        ("audit trail --json", "no subcommand"),
                        ("user list all", "no subcommand"),
                        ("user list --online", "session list"), ("user list --rol x", "--role?"),
