@@ -140,7 +140,7 @@ int main(int argc, char **argv)
     }
     exit_code = command.verb->run(&command);
     if (exit_code == CLI_EXIT_OK)
-        exit_code = cli_lookup_check_filter(&command);
+        cli_lookup_explain_filter(&command);
     cli_client_free(command.client);
     if ((fflush(stdout) != 0 || ferror(stdout)) && exit_code == CLI_EXIT_OK) {
         cli_output_error(NULL, "cannot write the output: %s", strerror(errno));

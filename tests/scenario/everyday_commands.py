@@ -14,7 +14,7 @@ import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
-from cases import case, expect
+from cases import case, expect, wait_for
 from server import DOMAIN, ROOT, Server
 from wire import CLIENT, signed_in
 
@@ -58,14 +58,25 @@ def synonyms_lead_to_their_commands():
 @case
 def a_guessed_command_gets_a_hint():
     expect(typed("help config set") == typed("setting set --help"), "config set")
-    for line, hint in (("audit log --since 1h --caller none", '"log" is no subcommand of "audit"'),
-                       ("audit trail --json", "no subcommand"),
-                       ("user list all", "no subcommand"),
-                       ("user list --online", "session list"), ("user list --rol x", "--role?"),
+    for line, hint in (("user list --online", "session list"), ("user list --rol x", "--role?"),
                        ("room create x ann --private", "--members-only")):
         expect(hint in typed(line, 2), line)
-    done = node().ctl("audit", "--", "trail")
-    expect('nothing was found for "trail"' in done.stderr, done)
+
+
+@case
+def a_search_succeeds_and_explains_a_guessed_subcommand():
+    typed("user add historybot --password-stdin", stdin="a long password\n")
+    wait_for("the audit record", lambda: "historybot" in typed("audit"))
+    for line, note, has_match in (
+            ("audit log --since 1h --caller none", '"log" is no subcommand of "audit"', False),
+            ("audit history", "no subcommand", True),
+            ("audit trail --json", "no subcommand", False),
+            ("user list all", "no subcommand", False),
+            ("audit -- trail", 'nothing was found for "trail"', False),
+            ("user list history", "", True)):
+        done = node().ctl(*line.split(), may_fail=True)
+        expect(done.returncode == 0 and ("historybot" in done.stdout) == has_match, line, done)
+        expect(note in done.stderr if note else not done.stderr, line, done)
 
 
 @case

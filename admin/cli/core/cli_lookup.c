@@ -107,30 +107,31 @@ void cli_lookup_suggest_option(const struct cli_verb *verb, struct span option)
     free(candidates);
 }
 
-int cli_lookup_check_filter(const struct cli_command *command)
+static bool lookup_is_guess(const char *word)
 {
     static const char *const guesses[] = {"all",    "get",  "history", "list",   "log",
                                           "logs",   "ls",   "online",  "search", "show",
                                           "status", "tail", "trail",   "view"};
-    CLEANUP(strbuf_done) struct strbuf hint = {0};
+
+    for (size_t i = 0; i < COUNT_OF(guesses); i++)
+        if (strcmp(word, guesses[i]) == 0)
+            return true;
+    return false;
+}
+
+void cli_lookup_explain_filter(const struct cli_command *command)
+{
     const struct cli_verb *verb = command->verb;
 
-    if (verb->args_min > 0 || verb->args_max != 1 || command->arg_count != 1 ||
-        !cli_output_is_empty())
-        return CLI_EXIT_OK;
+    if (verb->args_min > 0 || verb->args_max != 1 || command->arg_count != 1)
+        return;
     const char *word = command->args[0];
-    for (size_t i = 0; i < COUNT_OF(guesses) && !command->has_separator; i++) {
-        if (strcmp(word, guesses[i]) != 0)
-            continue;
-        strbuf_printf(&hint,
-                      "leave it out to list everything, or write \"-- %s\" to search for it",
-                      word);
-        cli_output_error(hint.data,
-                         "\"%s\" is no subcommand of \"%s%s%s\", and matches nothing", word,
+    const bool is_empty = cli_output_is_empty();
+    /* A guess directly after the noun can match a few entries, which then look like all. */
+    if (!command->has_separator && lookup_is_guess(word) && (is_empty || !verb->word[0]))
+        cli_output_error("leave it out to list everything",
+                         "\"%s\" is no subcommand of \"%s%s%s\", so it was searched for", word,
                          verb->noun, verb->word[0] ? " " : "", verb->word);
-        return CLI_EXIT_USAGE;
-    }
-    if (command->format <= CLI_WIDE)
+    else if (is_empty && command->format <= CLI_WIDE)
         cli_output_error(NULL, "nothing was found for \"%s\"", word);
-    return CLI_EXIT_OK;
 }

@@ -11,7 +11,7 @@ bool cli_lookup_word(struct cli_command *command, const char **noun, const char 
 /* Prints a hint for an option that the verb lacks. */
 void cli_lookup_suggest_option(const struct cli_verb *verb, struct span option);
 
-/* Call after a command has succeeded. If its optional argument was a filter that matched
- * nothing, this says so. Returns the exit code: a usage error if that argument looks like a
- * guessed subcommand, as in `audit log`. */
-int cli_lookup_check_filter(const struct cli_command *command);
+/* Call after a command has succeeded. Says on standard error if its optional argument matched
+ * nothing, or looks like a guessed subcommand, as in `audit log`. A script may search for such
+ * a word, so the exit code stays 0. */
+void cli_lookup_explain_filter(const struct cli_command *command);
