@@ -133,6 +133,11 @@ static void alerts_add_pairs(struct strbuf *out, json_t *pairs, const json_t *ex
 static void alerts_add_title(struct strbuf *out, const struct alerts_group *g,
                              const struct alerts_item *item)
 {
+    if (!json_is_object(json_object_get(item->alert, "labels")) &&
+        !json_is_object(json_object_get(item->alert, "annotations"))) {
+        webhook_text_add_value(out, item->alert); /* another sender's format */
+        return;
+    }
     strbuf_printf(out, "[%s] %s", item->is_resolved ? "RESOLVED" : "FIRING", item->name);
     alerts_add_pairs(out, json_object_get(item->alert, "labels"), g->common);
 }

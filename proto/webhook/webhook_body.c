@@ -6,6 +6,7 @@
 
 #include "base/table/charset.h"
 #include "base/util/cleanup.h"
+#include "base/util/hex.h"
 #include "base/util/utf8.h"
 
 #define BODY_FORM_FIELD  "payload="
@@ -85,6 +86,14 @@ static size_t body_copy_escape(struct span text, struct strbuf *out)
     return size;
 }
 
+static void body_escape_control(char control, struct strbuf *out)
+{
+    char digits[2];
+
+    strbuf_add(out, SPAN("\\u00"));
+    strbuf_add(out, hex_write(span_of(&control, 1), digits));
+}
+
 static size_t body_copy_character(struct span text, struct strbuf *out)
 {
     uint32_t character = 0;
@@ -93,7 +102,7 @@ static size_t body_copy_character(struct span text, struct strbuf *out)
     if (size == 0 || character == 0)
         strbuf_add_text(out, BODY_REPLACEMENT);
     else if (character < ' ')
-        strbuf_printf(out, "\\u%04x", (unsigned)character);
+        body_escape_control(text.ptr[0], out);
     else if (size == 1)
         strbuf_add_byte(out, text.ptr[0]);
     else

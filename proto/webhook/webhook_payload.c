@@ -14,8 +14,10 @@ bool webhook_payload_text(struct span body, struct strbuf *out)
 
     if (!root)
         return false;
-    webhook_text_line(&text, webhook_text_of(root, "title"));
-    webhook_text_line(&text, webhook_text_of(root, "message"));
+    webhook_text_add_value(&text, json_object_get(root, "title"));
+    webhook_text_line(&text, "");
+    webhook_text_add_value(&text, json_object_get(root, "message"));
+    webhook_text_line(&text, "");
     const size_t unknown_count = webhook_slack_text(root, &text);
     if (unknown_count > 0)
         strbuf_printf(&missing, "\n[%zu %s of this post cannot be shown]", unknown_count,

@@ -232,8 +232,10 @@ static void slack_add_fields(struct slack_output *out, const json_t *fields)
         const size_t start = out->text->size;
         slack_add_member(out, field, "title");
         strbuf_add_text(out->text, out->text->size > start ? ": " : "");
-        webhook_text_add_value(&value,
-                               json_is_object(field) ? json_object_get(field, "value") : field);
+        const json_t *content = json_object_get(field, "value");
+        if (!content)
+            content = json_object_get(field, "text"); /* as in a block */
+        webhook_text_add_value(&value, content || out->text->size > start ? content : field);
         webhook_markup_add(out->text, strbuf_span(&value).ptr);
         webhook_text_line(out->text, "");
     }
@@ -267,7 +269,8 @@ size_t webhook_slack_text(const json_t *message, struct strbuf *out)
     const size_t start = out->size;
 
     slack_add_lines(&output, message, "blocks");
-    if (out->size == start || output.unknown_count > 0)
+    if (out->size == start || output.unknown_count > 0 ||
+        !json_is_array(json_object_get(message, "blocks")))
         slack_add_lines(&output, message, "text");
     if (attachments && !json_is_array(attachments))
         slack_add_attachment(&output, attachments);

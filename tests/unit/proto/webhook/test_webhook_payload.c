@@ -50,6 +50,7 @@ static void bodies_of_scripts_are_read(void **state)
         {"NUL", "{'text':'a\\u0000 \\\\u0000'}", "a" BROKEN " \\u0000"},
         {"number", "{'text':12345678901234567890.10}", "12345678901234567890.10"},
         {"title and message", "{'title':'a','message':'b'}", "a\nb"},
+        {"a list as the message", "{'title':'a','message':['b','c']}", "a\n[\"b\", \"c\"]"},
     };
     (void)state;
     check_rows(rows, COUNT_OF(rows), true);
@@ -127,6 +128,10 @@ static void blocks_and_attachments_are_shown(void **state)
          "'fields':[{'title':'Failed','value':3},{'title':'d','value':[true]}],"
          "'actions':[{'type':'button','text':'e','url':'http://f'}],'footer':'g'}]}",
          "a\nb (http://c)\nFailed: 3\nd: [true]\ne (http://f)\ng"},
+        {"fields in other forms",
+         "{'attachments':[{'fields':[{'type':'mrkdwn','text':'a'},{'b':'c'},'d']}]}",
+         "a\n{\"b\": \"c\"}\nd"},
+        {"blocks that are no list", "{'text':'a','blocks':'[]'}", "[]\na"},
         {"fallback", "{'text':'a','attachments':[{'fallback':'b'}]}", "a\nb"},
         {"a file", "{'message':'a','attachments':[{'base64':'YQ=='}]}",
          "a\n[1 part of this post cannot be shown]"},
@@ -152,6 +157,8 @@ static void alerts_are_shown(void **state)
          "7 alerts\nB: 1 firing, 1 resolved\nA: 1 firing\nLeft out by the sender: 4\n"
          "Common labels: dc=x\n[FIRING] A\n[FIRING] B n=old\n[RESOLVED] B\n"
          "[4 of 7 alerts are not shown]"},
+        {"another format", "{'alerts':['a',{'host':'b'}]}",
+         "2 alerts\n(no name): 2 firing\na\n{\"host\": \"b\"}"},
         {"Grafana's template",
          "{'title':'t','message':'m','alerts':[{'labels':{'alertname':'A'},"
          "'values':{'B':44.2},'panelURL':'http://p','silenceURL':''}]}",
