@@ -25,8 +25,8 @@ bool takeover_check_has_pending(const Store__SessionRow *row, const struct live_
            copy->local_n > MAX(row->safe, copy->safe);
 }
 
-/* Whether the session's owner is, or was, a node of a pair. A node that has taken over from its
- * partner is the only member. */
+/* Whether the session's owner is, or may have been, a node of a pair. A node that has taken
+ * over from its partner is the only voter. */
 static bool takeover_check_may_have_acked_alone(const struct im_worker *w,
                                                 const Store__SessionRow *row)
 {

@@ -520,8 +520,10 @@ void live_send_note(struct im_worker *w, uint64_t to, struct span user, Live__No
 
 void live_send_user_mirrors(struct im_worker *w, uint64_t to, const struct user *u)
 {
+    /* A node that has restarted lacks its own former sessions too. */
     for (const struct live_session *l = u->live_sessions; l; l = l->next)
-        if (!l->session && !l->is_replaced && l->epoch && l->node_id != to)
+        if (!l->session && !l->is_replaced && l->epoch &&
+            (l->node_id != to || !im_worker_has_peer(w, to, l->node_epoch)))
             live_send_mirror(w, to, l);
 }
 

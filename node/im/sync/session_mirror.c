@@ -418,17 +418,31 @@ static void session_mirror_released(struct im_worker *w, const Store__SendMark *
         send_marks_release(w, &mark);
 }
 
+/* Updates that wait for the log are already confirmed to their sender, so a node that lags must
+ * not answer without them. An update can end a mirror, or the user. */
+static void session_mirror_flush_user(struct im_worker *w, struct span user)
+{
+    CLEANUP(strbuf_done) struct strbuf ids = {0};
+    const struct user *u = w->live_receive.sessions.first ? user_find(w, user) : NULL;
+    for (const struct live_session *l = u ? u->live_sessions : NULL; l; l = l->next)
+        if (!l->session)
+            strbuf_add(&ids, span_of(l->id, SESSION_ID_SIZE));
+    for (size_t at = 0; at < ids.size; at += SESSION_ID_SIZE)
+        live_receive_flush_session(&w->live_receive, span_of(ids.data + at, SESSION_ID_SIZE));
+}
+
 /* Handles a barrier request or reply. The requester is about to resume a session of the user,
  * so it is sent our mirrors: it may be unable to reach their owner. */
 static void session_mirror_barrier(struct im_worker *w, uint64_t from, const Live__Note *note)
 {
     const struct span user = span_text(note->user);
-    const struct user *u = user_find(w, user);
     if (note->barrier->is_answer) {
         live_receive_answered(&w->live_receive, note->barrier->ticket,
                               note->barrier->has_pending);
         return;
     }
+    session_mirror_flush_user(w, user);
+    const struct user *u = user_find(w, user);
     for (struct session *s = u ? u->sessions : NULL; s; s = s->next)
         s->may_have_moved = true;
     if (u)
