@@ -85,6 +85,16 @@ static bool inbox_is_addressee(const struct user *u, const struct live_session *
            (l->bound_index < index || l->shown || l->is_receiver);
 }
 
+/* Whether the client of a mirrored session has since logged in here. Without a quorum, that
+ * login could not replace the session. */
+static bool inbox_is_superseded(const struct user *u, const struct live_session *l)
+{
+    for (const struct session *s = u->sessions; s; s = s->next)
+        if (span_equal(s->live.resource, l->resource) && live_session_is_newer(&s->live, l))
+            return true;
+    return false;
+}
+
 static bool inbox_is_free(const struct user *u, uint64_t index, bool needs_full_jid)
 {
     READ_OWNED Store__MessageRow *message = NULL;
@@ -93,7 +103,8 @@ static bool inbox_is_free(const struct user *u, uint64_t index, bool needs_full_
     if (span_is_none(im_resource(span_text(message->to))))
         return !needs_full_jid;
     for (const struct live_session *l = u->live_sessions; l; l = l->next)
-        if (!l->session && inbox_is_addressee(u, l, index, message))
+        if (!l->session && inbox_is_addressee(u, l, index, message) &&
+            !inbox_is_superseded(u, l))
             return false;
     return true;
 }
