@@ -102,7 +102,7 @@ def nodes_without_names_need_one_seed():
 def the_hint_names_the_address_as_the_cause():
     with cluster_of(2) as cluster:
         one, two = cluster.nodes
-        two.stop()
+        two.kill()  # a stop would hand over its vote
         cluster.network.publish(**{two.host: []})
         def final_hint():
             said = one.ctl("cluster", "status", may_fail=True).stderr
