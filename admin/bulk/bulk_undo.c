@@ -37,7 +37,8 @@ static void undo_find_first(const Admin__JobChunk *chunk, struct hashmap *ret_fi
 }
 
 /* Takes back the chunk's next entries, from its end. */
-static void undo_chunk(struct job_run *run, const Admin__JobChunk *chunk)
+static void undo_chunk(struct job_run *run, const Admin__Job *undone,
+                       const Admin__JobChunk *chunk)
 {
     Admin__JobCheckpoint *checkpoint = run->job->checkpoint;
     CLEANUP(hashmap_done) struct hashmap first = {0}, pruned = {0};
@@ -56,7 +57,7 @@ static void undo_chunk(struct job_run *run, const Admin__JobChunk *chunk)
             undo_contact_revert(run, change, chunk->version);
         } else if (hashmap_find(&first, span_text(change->uuid)) == change) {
             run->job->processed++;
-            has_room = undo_object_revert(run, change);
+            has_room = undo_object_revert(run, change, undone->version);
         }
         has_room = has_room && !job_run_is_full(run);
     }
@@ -100,7 +101,7 @@ static void undo_step(struct job_run *run)
         job_run_finish(run, JOB_FAILED);
         return;
     }
-    undo_chunk(run, chunk);
+    undo_chunk(run, undone, chunk);
     if (checkpoint->input_row == chunk->n_changes) {
         checkpoint->input_row = 0;
         checkpoint->undone_count++;

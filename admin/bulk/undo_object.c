@@ -14,7 +14,8 @@
 #include "replication/raft/command.h"
 #include "replication/read/read_removal.h"
 
-#define OBJECT_DAMAGED "the job's journal is damaged"
+#define OBJECT_DAMAGED       "the job's journal is damaged"
+#define OBJECT_REMOVED_LATER "the user was removed after the job"
 
 static struct span object_bytes(ProtobufCBinaryData data)
 {
@@ -132,7 +133,8 @@ static const Store__RemovalRow *object_removal(struct job_run *run,
     return NULL;
 }
 
-static void object_restore_user(struct job_run *run, const Admin__JobChange *change)
+static void object_restore_user(struct job_run *run, const Admin__JobChange *change,
+                                uint64_t end_index)
 {
     const struct job_item item = {0, change->name, &run->job->created};
     CLEANUP(deletion_restore_done)
@@ -143,6 +145,8 @@ static void object_restore_user(struct job_run *run, const Admin__JobChange *cha
         job_run_report(
             run, item, "error",
             "the user is erased, or in no grace period (presencectl backup restore)");
+    } else if (r.row->id > end_index) {
+        job_run_report(run, item, "warning", OBJECT_REMOVED_LATER);
     } else if (admin_deletion_is_taken(run->view, READ_REMOVAL_USER, change->name)) {
         job_run_report(
             run, item, "error",
@@ -173,7 +177,8 @@ static int object_find_user(struct job_run *run, const Admin__JobChange *change,
                                    ret_user);
 }
 
-static bool object_revert_account(struct job_run *run, const Admin__JobChange *change)
+static bool object_revert_account(struct job_run *run, const Admin__JobChange *change,
+                                  uint64_t end_index)
 {
     const struct job_item item = {0, change->name, NULL};
     Admin__EndUser *user = NULL;
@@ -182,7 +187,7 @@ static bool object_revert_account(struct job_run *run, const Admin__JobChange *c
     if (rc < 0) {
         job_run_report(run, item, "error", "the store cannot be read");
     } else if (change->kind == JOB_JOURNAL_KIND(DELETED) && rc == 0) {
-        object_restore_user(run, change);
+        object_restore_user(run, change, end_index);
         return false;
     } else if (change->kind == JOB_JOURNAL_KIND(DELETED)) {
         object_count_done(run, &run->job->created, user->version);
@@ -194,7 +199,7 @@ static bool object_revert_account(struct job_run *run, const Admin__JobChange *c
     } else if (rc == 1) {
         object_revert_user(run, change, user);
     } else {
-        job_run_report(run, item, "warning", "the user was removed after the job");
+        job_run_report(run, item, "warning", OBJECT_REMOVED_LATER);
     }
     return true;
 }
@@ -245,10 +250,10 @@ static void object_revert_line(struct job_run *run, const Admin__JobChange *chan
     }
 }
 
-bool undo_object_revert(struct job_run *run, const Admin__JobChange *change)
+bool undo_object_revert(struct job_run *run, const Admin__JobChange *change, uint64_t end_index)
 {
     if (change->object_kind == kinds_directory_user.id)
-        return object_revert_account(run, change);
+        return object_revert_account(run, change, end_index);
     object_revert_line(run, change);
     return true;
 }

@@ -4,5 +4,7 @@
 
 #include "cluster/services/jobs/job_run.h"
 
-/* Returns false if the step has no room for more, because it removes or restores a user. */
-bool undo_object_revert(struct job_run *run, const Admin__JobChange *change);
+/* Returns false if the step has no room for more, because it removes or restores a user.
+ * end_index: the log index at which the undone job ended. */
+bool undo_object_revert(struct job_run *run, const Admin__JobChange *change,
+                        uint64_t end_index);

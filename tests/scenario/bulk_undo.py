@@ -59,12 +59,16 @@ def deleted_users_return_with_their_contacts():
     expect((values(ann, ben), contacts(server(), ann), contacts(server(), ben)) == before)
     expect(can_sign_in(server(), ann, PASSWORD.format(ann)))
     ended(undo(job), unchanged=2, failed=2)
+    server().ctl("user", "remove", ben, "--yes")
+    warnings = report(ended(undo(job), unchanged=1, failed=2), "warning")
+    expect("removed after the job" in warnings[bare(ben)] and not exists(ben), warnings)
 
 
 @case
 def inserted_users_are_removed_and_that_is_undone_too():
     (old,) = people.people("old")
     job = ended(bulk("insert", "USER ID", "new1", old, "new2", "new3"), created=3, failed=1)
+    says(run("job", "undo", job["name"]), USAGE, "3 users (this removes 3)")
     server().ctl("user", "remove", "new3", "--yes")
     server().add_users("new3")
     undone = ended(undo(job), deleted=2, unchanged=1)

@@ -171,7 +171,7 @@ int cli_job_cancel(struct cli_command *command)
     return cli_job_cancel_by(command, RPC_SIGNATURE(JobService_Cancel));
 }
 
-/* What a job has changed, such as "200 users". */
+/* What a job has changed, such as "200 users", and how many of them an undo removes. */
 static void cli_job_add_size(const Admin__Job *job, struct strbuf *out)
 {
     static const struct {
@@ -184,6 +184,8 @@ static void cli_job_add_size(const Admin__Job *job, struct strbuf *out)
         if (strcmp(job->type, nouns[i].type) == 0)
             noun = nouns[i].noun;
     strbuf_printf(out, "%u %s%s", count, noun, count == 1 ? "" : "s");
+    if (job->created > 0 && strcmp(job->type, "import-contacts") != 0)
+        strbuf_printf(out, " (this removes %u)", job->created);
 }
 
 int cli_job_undo(struct cli_command *command)
