@@ -105,6 +105,17 @@ def updates_are_taken_back_field_by_field():
 
 
 @case
+def long_former_values_fit_into_a_step():
+    rows = (f"long{n},{'x' * 1000},{'x' * 500},{'x' * 500}" for n in range(250))
+    ended(bulk("insert", "USER ID,DISPLAY NAME,TITLE,MANAGER USER ID", *rows), created=250)
+    before = values("long0", "long249")
+    fields = "--display-name", "y" * 1000, "--title", "y" * 500, "--manager", "y" * 500
+    job = document(server(), "bulk", "update", "--where", "name=long*", *fields)
+    ended(undo(ended(job, updated=250)), updated=250)
+    expect(values("long0", "long249") == before)
+
+
+@case
 def renames_are_taken_back_in_reverse_order():
     bulk("insert", "USER ID,MAIL ID,DIGEST CREDENTIALS", f"ra,rc@{DOMAIN}.org,secret", "rb,,")
     before = values("ra", "rb")

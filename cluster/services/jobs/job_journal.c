@@ -110,6 +110,7 @@ void job_journal_add_edit(struct job_journal *journal, const struct object_edit 
         journal_note_fields(change, edit);
         journal_note_password(change, edit);
     }
+    journal->size += protobuf_c_message_get_packed_size(&change->base);
 }
 
 bool job_journal_revert(const Admin__JobChange *change, void *object, struct arena *arena,

@@ -11,10 +11,14 @@
 
 #define JOB_JOURNAL_KIND(name) ADMIN__JOB_CHANGE__KIND__##name
 
+/* With a full batch, this fits into a command. */
+enum { JOB_JOURNAL_SIZE_FULL = 256 * 1024 };
+
 /* The entries of one step. Zeroed is empty. */
 struct job_journal {
     Admin__JobChange **changes;
     size_t count, capacity;
+    size_t size; /* of the packed entries for edits */
 };
 
 /* Appends an entry, which lives in the arena and has a copy of the name. */

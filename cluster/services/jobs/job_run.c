@@ -237,7 +237,7 @@ void job_run_set_setting(struct job_run *run, const char *name, const char *valu
 bool job_run_is_full(const struct job_run *run)
 {
     return run->change_count >= JOB_RUN_STEP_ROWS || run->line_count >= JOB_RUN_STEP_ROWS ||
-           object_batch_is_full(&run->batch);
+           object_batch_is_full(&run->batch) || run->journal.size >= JOB_JOURNAL_SIZE_FULL;
 }
 
 bool job_run_wrote(const struct job_run *run, uint64_t version)
