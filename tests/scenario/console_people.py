@@ -347,7 +347,7 @@ def a_removed_user_is_restored_under_another_name():
     with console_of("root") as page:
         page.go("deleted")
         act(page, "tr:has-text('mistake@')", "Restore", {"New name": "returned"})
-        page.see(".empty", "Nothing is waiting")
+        page.gone("td", "mistake@")
     wait_for("login", lambda: can_sign_in(node(), "returned", PASSWORD.format("mistake")))
 
 
