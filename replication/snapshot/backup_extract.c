@@ -242,14 +242,13 @@ static void extract_side(struct extract_step *s, struct extract_message *e, stru
     if (!is_hidden &&
         (extract_has(s, x->live, KEYSPACE_ARCHIVE) || extract_was_imported(s, m->row, now))) {
         e->is_present = true;
-    } else if (side->row &&
-               extract_is(s, read_history_is_deleted(x->live, KEYSPACE_DELETION_PURGED, owner,
-                                                     side->row->stamp_us))) {
+    } else if ((side->row &&
+                extract_is(s, read_history_is_deleted(x->live, KEYSPACE_DELETION_PURGED, owner,
+                                                      side->row->stamp_us))) ||
+               (is_hidden && extract_is_withdrawn(s, m->row, m->index))) {
         e->is_purged = true;
     } else if (!is_hidden) {
         m->sides[m->n_sides++] = side;
-    } else if (extract_is_withdrawn(s, m->row, m->index)) {
-        e->is_purged = true;
     } else {
         e->is_hidden = true;
         x->hidden_in = x->hidden_in ? x->hidden_in : arena_text(&x->arena, now);

@@ -147,9 +147,9 @@ static void set_call(const struct imclient *c, bool is_on)
                                                 .is_untagged = true,
                                                 .state = presence_state_new(&fields),
                                                 .lifetime_s = is_on ? 60 : 0};
-    bool is_done = false;
-    publication_submit(c->session->worker, &request, note_published, &is_done);
-    IMWORLD_UNTIL(c->w, is_done);
+    bool *is_done = &(bool){false};
+    publication_submit(c->session->worker, &request, note_published, is_done);
+    IMWORLD_UNTIL(c->w, *is_done);
     presence_state_unref(request.state);
 }
 

@@ -316,8 +316,9 @@ static void a_hub_gets_the_homes_state_or_composes_the_resources(void **state)
     watch(0);
     imclient_expect(&t->b, "offline");
     watcher_stop(&w);
-    im_hub_close(hub, hub_closed, (void *)&hub);
-    IMWORLD_UNTIL(peer.w, !hub);
+    struct im_hub **open_hub = &hub;
+    im_hub_close(hub, hub_closed, (void *)open_hub);
+    IMWORLD_UNTIL(peer.w, !*open_hub);
 }
 
 /* ---- Events ------------------------------------------------------------------------------ */
