@@ -6,6 +6,7 @@
 
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
+#include "base/util/list.h"
 #include "base/util/mem.h"
 #include "node/im/core/actor_msg.h"
 #include "node/im/core/im_command.h"
@@ -45,8 +46,11 @@ struct early_delivery_copy {
     uint64_t applied; /* this node's applied index when it was sent */
     uint64_t sent_us;
     uint64_t spool_node, spool_sequence;
+    LIST_ENTRY(early_delivery_copy) link; /* if it has content */
     bool is_confirmed;
 };
+
+LIST_HEAD(early_delivery_alike, early_delivery_copy);
 
 static struct early_delivery_identity early_delivery_identity_of(const struct packet *p)
 {
@@ -93,6 +97,25 @@ static uint64_t early_delivery_content(const struct packet *p)
                       : 0;
 }
 
+/* The session's copies with this content, or NULL. */
+static struct early_delivery_alike *early_delivery_alike_of(const struct session *s,
+                                                            uint64_t content)
+{
+    return hashmap_find(&s->early.contents, span_of(&content, sizeof(content)));
+}
+
+static void early_delivery_index(struct session *s, struct early_delivery_copy *copy)
+{
+    if (!copy->content)
+        return;
+    struct early_delivery_alike *alike = early_delivery_alike_of(s, copy->content);
+    if (!alike) {
+        alike = mem_zeroed(1, sizeof(*alike));
+        hashmap_set(&s->early.contents, span_of(&copy->content, sizeof(copy->content)), alike);
+    }
+    LIST_INSERT_HEAD(alike, copy, link);
+}
+
 /* Whether the packet is from another session, which was bound before the copy was sent. */
 static bool early_delivery_is_from_former(const struct im_worker *w, const struct packet *p,
                                           const struct early_delivery_copy *copy)
@@ -119,14 +142,14 @@ static bool early_delivery_may_be_resent(const struct im_worker *w, const struct
 static struct early_delivery_copy *early_delivery_resent(const struct session *s,
                                                          const struct packet *p)
 {
-    const uint64_t content = hashmap_count(&s->early.copies) ? early_delivery_content(p) : 0;
+    const struct early_delivery_alike *alike =
+        hashmap_count(&s->early.contents)
+            ? early_delivery_alike_of(s, early_delivery_content(p))
+            : NULL;
     struct early_delivery_copy *found = NULL;
-    void *value = NULL;
-    for (size_t position = 0;
-         content && hashmap_next(&s->early.copies, &position, NULL, &value);) {
-        struct early_delivery_copy *copy = value;
-        if (copy->content != content)
-            continue;
+    if (!alike)
+        return NULL;
+    LIST_EACH (copy, alike, link) {
         if (copy->row == p->index)
             return copy;
         if (!found && !copy->row &&
@@ -240,15 +263,15 @@ static bool early_delivery_is_next(const struct session *s, const struct packet 
  * copy is not sent. If it is a message of its own, it arrives when both are stored. */
 static bool early_delivery_is_in_two_spools(const struct session *s, const struct packet *p)
 {
-    const uint64_t content =
-        s->early.sources && p->spool_sequence ? early_delivery_content(p) : 0;
-    void *value = NULL;
-    for (size_t position = 0;
-         content && hashmap_next(&s->early.copies, &position, NULL, &value);) {
-        const struct early_delivery_copy *copy = value;
-        if (copy->content == content && copy->spool_node != p->spool_node)
+    const struct early_delivery_alike *alike =
+        s->early.sources && p->spool_sequence
+            ? early_delivery_alike_of(s, early_delivery_content(p))
+            : NULL;
+    if (!alike)
+        return false;
+    LIST_EACH (copy, alike, link)
+        if (copy->spool_node != p->spool_node)
             return true;
-    }
     return false;
 }
 
@@ -269,6 +292,7 @@ bool early_delivery_begin(struct session *s, const struct packet *p,
     copy->spool_sequence = p->spool_sequence;
     copy->applied = replica_applied(im_replica(s->worker->im));
     hashmap_set(&s->early.copies, early_delivery_key(&copy->identity), copy);
+    early_delivery_index(s, copy);
     item->early = copy;
     return true;
 }
@@ -303,6 +327,12 @@ void early_delivery_written(struct session *s, const struct outbound_queue_item 
 static void early_delivery_forget(struct session *s, struct early_delivery_copy *copy)
 {
     hashmap_remove(&s->early.copies, early_delivery_key(&copy->identity));
+    if (copy->content) {
+        LIST_REMOVE(copy, link);
+        if (LIST_EMPTY(early_delivery_alike_of(s, copy->content)))
+            free(hashmap_remove(&s->early.contents,
+                                span_of(&copy->content, sizeof(copy->content))));
+    }
     free(copy);
 }
 
@@ -356,16 +386,18 @@ bool early_delivery_stored(struct session *s, const struct packet *p)
 
 /* ---- Copies of an abandoned session ----------------------------------------------------- */
 
-static void early_delivery_add_clone(struct hashmap *copies,
-                                     const struct early_delivery_copy *copy)
+/* Returns the clone, or NULL if the map has the copy already. */
+static struct early_delivery_copy *
+early_delivery_add_clone(struct hashmap *copies, const struct early_delivery_copy *copy)
 {
     if (hashmap_find(copies, early_delivery_key(&copy->identity)))
-        return;
+        return NULL;
     struct early_delivery_copy *clone = mem_zeroed(1, sizeof(*clone));
     *clone = *copy;
     clone->row = 0;
     clone->is_confirmed = true;
     hashmap_set(copies, early_delivery_key(&clone->identity), clone);
+    return clone;
 }
 
 void early_delivery_collect(const struct session *s, uint64_t h, struct hashmap *copies)
@@ -374,7 +406,7 @@ void early_delivery_collect(const struct session *s, uint64_t h, struct hashmap 
     for (size_t position = 0; hashmap_next(&s->early.copies, &position, NULL, &value);) {
         const struct early_delivery_copy *copy = value;
         if (copy->is_confirmed || (copy->seq && copy->seq <= h))
-            early_delivery_add_clone(copies, copy);
+            (void)early_delivery_add_clone(copies, copy);
     }
 }
 
@@ -389,7 +421,9 @@ void early_delivery_inherit(struct session *s, const struct hashmap *copies)
     void *value = NULL;
     for (size_t position = 0; hashmap_next(copies, &position, NULL, &value);) {
         const struct early_delivery_copy *copy = value;
-        early_delivery_add_clone(&s->early.copies, copy);
+        struct early_delivery_copy *clone = early_delivery_add_clone(&s->early.copies, copy);
+        if (clone)
+            early_delivery_index(s, clone);
         if (copy->spool_sequence && copy->spool_node != s->worker->im->config.node_id)
             (void)early_delivery_source_of(s, copy->spool_node);
     }
@@ -428,6 +462,7 @@ bool early_delivery_done(struct session *s)
         free(value);
     }
     hashmap_done(&s->early.copies);
+    early_delivery_free_all(&s->early.contents);
     while (s->early.sources) {
         struct early_delivery_source *source = s->early.sources;
         s->early.sources = source->next;

@@ -29,6 +29,7 @@ struct user;
 /* The early copies that a session's client was sent. */
 struct early_delivery {
     struct hashmap copies;                 /* identity to struct early_delivery_copy */
+    struct hashmap contents;               /* content hash to a list of the spooled copies */
     struct early_delivery_source *sources; /* list of the other nodes that sent spooled ones */
 };
 

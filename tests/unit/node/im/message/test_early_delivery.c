@@ -1,13 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Without a Raft leader, messages are delivered as early copies, before they are committed.
  * Once there is a leader they are stored, and no client receives one twice. */
-#include "node/im/message/early_delivery.h"
+#include "tests/support/unit.h"
+
+#include <time.h>
 
 #include "base/util/cleanup.h"
 #include "node/im/core/im_worker.h"
 #include "node/im/core/session_state.h"
 #include "node/im/core/user.h"
+#include "node/im/message/early_delivery.h"
 #include "node/im/session/session.h"
+#include "node/im/stream/outbound_queue.h"
 #include "node/im/stream/session_input.h"
 #include "node/im/sync/im_peer.h"
 #include "tests/support/imspool.h"
@@ -124,6 +128,35 @@ static void a_message_without_an_id_arrives_once(void **state)
     imclient_say(&t->a, BOB, "next");
     imclient_await(&t->b, "M " ALICE "/x next");
     assert_int_equal(imclient_times(&t->b, "M " ALICE "/x m"), 1);
+}
+
+/* Offers Bob the message with this number, as stanza n from a node's spool. */
+static bool offer_spooled(struct test *t, unsigned number, uint64_t n, uint64_t node)
+{
+    char id[16];
+    (void)snprintf(id, sizeof(id), "m%u", number);
+    const struct packet p = {.from = SPAN(ALICE "/x"),
+                             .id = span_text(id),
+                             .body = SPAN("m"),
+                             .n = n,
+                             .spool_node = node,
+                             .spool_sequence = n};
+    assert_true(early_delivery_follows(t->b.session, &p, 0));
+    return early_delivery_begin(t->b.session, &p, &(struct outbound_queue_item){0});
+}
+
+/* A search of all earlier copies for each message would take many times the limit. */
+static void a_backlog_is_checked_for_two_spools_in_linear_time(void **state)
+{
+    enum { BACKLOG = 50000, LIMIT_S = 3 };
+    const clock_t start = clock();
+    for (unsigned i = 1; i <= BACKLOG; i++)
+        assert_true(offer_spooled(*state, i, i, 1));
+    for (unsigned i = 1; i <= BACKLOG; i++)
+        assert_false(offer_spooled(*state, i, BACKLOG + i, 3));
+    assert_true(offer_spooled(*state, 1, BACKLOG + 1, 1)); /* the same text, sent twice */
+    assert_true(offer_spooled(*state, BACKLOG + 2, BACKLOG + 2, 3));
+    assert_in_range((clock() - start) / CLOCKS_PER_SEC, 0, LIMIT_S - 1);
 }
 
 /* ---- An early copy that overtakes an older message --------------------------------------- */
@@ -400,6 +433,7 @@ int main(void)
         CASE(a_copy_hides_no_new_message_with_its_number),
         CASE(messages_without_an_id_differ_by_their_body),
         CASE(a_message_without_an_id_arrives_once),
+        CASE(a_backlog_is_checked_for_two_spools_in_linear_time),
         CASE(later_commands_wait_until_a_refusal_is_logged),
         CASE(a_copy_hides_no_older_message),
         CASE(a_copy_hides_no_message_queued_while_detached),
