@@ -171,10 +171,11 @@ bool bulk_rows_read(struct job_run *run, uint32_t row_max, bulk_rows_fn each, vo
         job_run_finish(run, JOB_FAILED);
         return true;
     }
-    /* The bounds depend on the input alone, so a repeated step covers the same rows. */
+    /* A repeated step must cover the rows of its first attempt. It does, because two bounds
+     * depend on the input alone, and a row that was applied adds nothing more to the entry. */
     size_t size = 0;
-    for (uint32_t n = 0;
-         n < row_max && size < BULK_ROWS_PART_SIZE / 4 && checkpoint->input_row < chunk->n_rows;
+    for (uint32_t n = 0; n < row_max && size < BULK_ROWS_PART_SIZE / 4 &&
+                         checkpoint->input_row < chunk->n_rows && !job_run_is_entry_full(run);
          n++) {
         const Admin__BulkRow *row = chunk->rows[checkpoint->input_row++];
         size += protobuf_c_message_get_packed_size(&row->base);

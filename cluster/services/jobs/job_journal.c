@@ -6,6 +6,14 @@
 #include "replication/read/read.h"
 #include "replication/read/read_source.h"
 
+size_t job_journal_size(const struct job_journal *journal)
+{
+    if (journal->count == 0)
+        return 0;
+    return journal->size +
+           protobuf_c_message_get_packed_size(&journal->changes[journal->count - 1]->base);
+}
+
 Admin__JobChange *job_journal_add(struct job_journal *journal, Admin__JobChange__Kind kind,
                                   const char *name, struct arena *arena)
 {
@@ -20,6 +28,7 @@ Admin__JobChange *job_journal_add(struct job_journal *journal, Admin__JobChange_
     }
     change->kind = kind;
     change->name = arena_text(arena, span_text(name));
+    journal->size = job_journal_size(journal);
     journal->changes[journal->count++] = change;
     return change;
 }
@@ -110,7 +119,6 @@ void job_journal_add_edit(struct job_journal *journal, const struct object_edit 
         journal_note_fields(change, edit);
         journal_note_password(change, edit);
     }
-    journal->size += protobuf_c_message_get_packed_size(&change->base);
 }
 
 bool job_journal_revert(const Admin__JobChange *change, void *object, struct arena *arena,

@@ -18,8 +18,11 @@ enum { JOB_JOURNAL_SIZE_FULL = 256 * 1024 };
 struct job_journal {
     Admin__JobChange **changes;
     size_t count, capacity;
-    size_t size; /* of the packed entries for edits */
+    size_t size; /* packed bytes of all entries but the last */
 };
+
+/* Packed bytes. What an entry gains after the next one was added is not counted. */
+size_t job_journal_size(const struct job_journal *journal);
 
 /* Appends an entry, which lives in the arena and has a copy of the name. */
 Admin__JobChange *job_journal_add(struct job_journal *journal, Admin__JobChange__Kind kind,

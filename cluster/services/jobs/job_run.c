@@ -234,10 +234,16 @@ void job_run_set_setting(struct job_run *run, const char *name, const char *valu
                  STORE_COMMAND(SETTING_SET, setting_set, &set));
 }
 
+bool job_run_is_entry_full(const struct job_run *run)
+{
+    return object_batch_is_full(&run->batch) ||
+           job_journal_size(&run->journal) >= JOB_JOURNAL_SIZE_FULL;
+}
+
 bool job_run_is_full(const struct job_run *run)
 {
     return run->change_count >= JOB_RUN_STEP_ROWS || run->line_count >= JOB_RUN_STEP_ROWS ||
-           object_batch_is_full(&run->batch) || run->journal.size >= JOB_JOURNAL_SIZE_FULL;
+           job_run_is_entry_full(run);
 }
 
 bool job_run_wrote(const struct job_run *run, uint64_t version)

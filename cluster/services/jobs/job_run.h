@@ -87,6 +87,10 @@ void job_run_free(struct job_run *run);
 
 /* ---- For steps ------------------------------------------------------------------------ */
 
+/* Whether the step's log entry has room for no further row. */
+bool job_run_is_entry_full(const struct job_run *run);
+
+/* The same, or the step has enough changes or report lines. */
 bool job_run_is_full(const struct job_run *run);
 
 /* Validates and stages a change of a user (former NULL: creation), or reports the error. In a
