@@ -155,7 +155,7 @@ public class SmackClient {
         form.setAnswer("muc#roomconfig_maxusers", "2");
         owner.sendConfigurationForm(form);
         check(owner.getConfigurationForm().readFirstValue("muc#roomconfig_maxusers").equals("2"), "maxusers");
-        check(!owner.getConfigurationForm().readBoolean("muc#roomconfig_enablearchiving"), "no archive");
+        check(owner.getConfigurationForm().readBoolean("muc#roomconfig_enablearchiving"), "the archive stays on");
 
         VCard card = new VCard();
         card.setAvatar(new byte[] {1, 2, 3}, "image/png");
