@@ -374,10 +374,18 @@ def the_web_client_uses_only_the_proxy_and_fails_over():
 @case
 def logins_continue_when_a_node_stops():
     s = configure(*OAUTH_ON)
-    s.n2.kill()
     log = s.n1.folder / "haproxy.log"
-    for name in (f"central/{s.n2.address}", "xmpp/im2"):
-        wait_for(name, lambda name=name: f"{name} is DOWN" in log.read_text(), 60)
+
+    def wait_state(node, server, state):
+        """The last line counts, because an earlier case has killed and restarted a node."""
+        for name in (f"central/{node.address}", f"xmpp/{server}"):
+            wait_for(f"{name} {state}", lambda name=name: state == [
+                "UP", *re.findall(f"{re.escape(name)} is (UP|DOWN)", log.read_text())][-1], 60)
+
+    wait_state(s.n1, "im1", "UP")
+    wait_state(s.n2, "im2", "UP")
+    s.n2.kill()
+    wait_state(s.n2, "im2", "DOWN")
     token = tokens.get_tokens(s.t1, "alice")["access_token"]
     expect(soap_login(s.n2, "alice", token), s.n1.tail(), log.read_text()[-2000:])
     for _ in range(4):
