@@ -548,7 +548,8 @@ def retention_keeps_what_is_not_sent():
         return [message["text"] for message in found if message["source"] == "record"]
 
     with contextlib.ExitStack() as stack:
-        node = owned(stack, Server(name="late", pki=shared().pki, has_clock=True))
+        final = {"deletion.grace_days": "0"}  # a grace period would keep, and hide, all entries
+        node = owned(stack, Server(name="late", pki=shared().pki, has_clock=True, settings=final))
         recording(node.start()).ctl("setting", "set", "compliance.days", 1)
         database = new_database()
         database.feed(node)
