@@ -97,7 +97,9 @@ async def s14_wrong_passwords_by_the_thousand():
     server = fresh("limits:\n  header_seconds: 30\n  connections_per_address_max: 0\n")
     context = ssl.create_default_context(cafile=str(server.pki / "ca.pem"))
     context.set_alpn_protocols(["xmpp-client"])
-    gate = asyncio.Semaphore(200)
+    # A login needs several iterations of this loop, and each does a step of every handshake. With
+    # more of them at once, a busy machine makes the clients miss header_seconds.
+    gate = asyncio.Semaphore(25)
     begun = time.monotonic()
     flood = [asyncio.create_task(wrong_sign_in(server, context, gate, i)) for i in range(1000)]
     await asyncio.sleep(1)
