@@ -234,6 +234,8 @@ static int spool_write_request(struct spool *spool, struct spool_request *reques
     spool_add_entry(spool, &request->put,
                     spool_file_add(&spool->file, SPOOL_FILE_MESSAGE, strbuf_span(&packed)),
                     size);
+    if (request->has_no_copy)
+        spool_file_add_number(&spool->file, SPOOL_FILE_NO_COPY, spooled->sequence);
     return 0;
 }
 
@@ -349,7 +351,8 @@ static void spool_replay_arrived(struct message *message, void *owner)
 
     for (size_t i = spool->committed_count; i < spool->synced_count; i++) {
         const struct spool_entry *entry = &spool->entries[i];
-        const bool is_due = !entry->is_delivered && entry->node_id == spool->node_id;
+        const bool is_due =
+            !entry->is_delivered && !entry->has_no_copy && entry->node_id == spool->node_id;
         Store__MessagePut *put = is_due ? spool_read(spool, entry) : NULL;
         if (put && !put->is_transient)
             call->each(spool_packet_of(put), call->arg);
@@ -409,6 +412,8 @@ static void spool_load_record(const struct spool_file_record *record, void *arg)
         struct spool_entry *entry = spool_find_entry(spool, sequence);
         if (record->type == SPOOL_FILE_DELIVERED && entry)
             entry->is_delivered = true;
+        else if (record->type == SPOOL_FILE_NO_COPY && entry)
+            entry->has_no_copy = true;
         else if (record->type == SPOOL_FILE_RECIPIENT && entry)
             (void)spool_add_recipient(entry, span_from(record->payload, sizeof(sequence)));
         else if (record->type == SPOOL_FILE_BASE && spool->count == 0)

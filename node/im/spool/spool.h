@@ -42,6 +42,7 @@ struct spool_request {
     Store__MessagePut put;
     Store__Spooled spooled;
     uint64_t size_max; /* of the file */
+    bool has_no_copy;  /* spool_replay() leaves it out */
 
     int rc;            /* 0, ERR_FULL, ERR_TOO_BIG or -errno */
     bool is_duplicate; /* a resent message that is already in the spool or the store */

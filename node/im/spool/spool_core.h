@@ -19,7 +19,7 @@ struct spool_entry {
     char *recipients; /* concatenated IDs of the sessions that have confirmed it; allocated */
     uint32_t size;
     uint8_t recipient_count;
-    bool is_delivered;
+    bool is_delivered, has_no_copy;
     bool is_late; /* see spool_request.is_late */
 };
 

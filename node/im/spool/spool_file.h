@@ -22,6 +22,7 @@ enum spool_file_type {
     SPOOL_FILE_BASE = 'B',      /* u64be: sequence numbers up to it have been used */
     SPOOL_FILE_MESSAGE = 'M',   /* a packed Store__MessagePut with `spooled` */
     SPOOL_FILE_DELIVERED = 'D', /* u64be: the recipient has confirmed that message */
+    SPOOL_FILE_NO_COPY = 'N',   /* u64be: the recipient gets no early copy of that message */
     SPOOL_FILE_RECIPIENT = 'R', /* that number, and the ID of a session that has confirmed it */
 };
 enum { SPOOL_FILE_HEAD_SIZE = 13 };

@@ -22,7 +22,6 @@ struct spool_send {
     struct arena arena;
     spool_send_done_fn done;
     void *arg;
-    bool has_no_copy;
 };
 
 bool spool_send_is_required(const struct im_worker *w)
@@ -56,7 +55,7 @@ static void spool_send_answered(struct spool_request *request)
     struct packet *p = send->packet;
     const bool is_new = request->rc == 0 && !request->is_duplicate;
 
-    if (is_new && !request->is_late && !send->has_no_copy) {
+    if (is_new && !request->is_late && !request->has_no_copy) {
         p->spool_node = request->spooled.node_id;
         p->spool_sequence = request->spooled.sequence;
         p->spool_account = read_identity_digest(request->spooled.to_account);
@@ -79,11 +78,7 @@ void spool_send_message(struct im_worker *w, const struct packet *p,
     struct spool_send *send = mem_zeroed(1, sizeof(*send));
     struct spool_request *request = &send->request;
 
-    *send = (struct spool_send){.worker = w,
-                                .packet = packet_new(p),
-                                .done = done,
-                                .arg = arg,
-                                .has_no_copy = options.has_no_copy};
+    *send = (struct spool_send){.worker = w, .packet = packet_new(p), .done = done, .arg = arg};
     send->packet->is_carbon_sent = false; /* or the commit would send the carbons again */
     im_command_borrow_put(w, send->packet, &request->put);
     if (span_is_none(p->origin_id))
@@ -101,6 +96,7 @@ void spool_send_message(struct im_worker *w, const struct packet *p,
         (void)read_identity_of_holder(view, p->to, &send->arena, &request->spooled.to_account);
     }
     request->size_max = w->settings.spool_size_max;
+    request->has_no_copy = options.has_no_copy;
     request->home = w->loop;
     request->answered = spool_send_answered;
     w->pending++;

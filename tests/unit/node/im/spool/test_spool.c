@@ -223,29 +223,64 @@ static void append_both(struct message *message, void *owner)
     spool_append(owner, &requests[2]);
 }
 
+static struct spool_request request_of(const struct test *t, const uint8_t *session_id)
+{
+    struct spool_request r = {.home = t->c.nodes[N1].loops[0],
+                              .answered = note_answer,
+                              .put = STORE__MESSAGE_PUT__INIT,
+                              .spooled = STORE__SPOOLED__INIT,
+                              .size_max = UINT32_MAX};
+    r.put.from = UNCONST(ALICE "/x");
+    r.put.to = UNCONST(BOB);
+    r.put.origin_id = UNCONST("id");
+    r.spooled.session_id = (ProtobufCBinaryData){PACKET_SENDER_SIZE, UNCONST(session_id)};
+    return r;
+}
+
 static void an_original_that_is_not_synced_yet_is_found(void **state)
 {
     struct test *t = *state;
     static uint8_t ids[3][PACKET_SENDER_SIZE] = {{0}, {1}, {2}};
     struct spool_request requests[3] = {{.message.deliver = append_both}};
     for (size_t i = 1; i < COUNT_OF(requests); i++) {
-        struct spool_request *r = &requests[i];
-        *r = (struct spool_request){.home = t->c.nodes[N1].loops[0],
-                                    .answered = note_answer,
-                                    .put = STORE__MESSAGE_PUT__INIT,
-                                    .spooled = STORE__SPOOLED__INIT,
-                                    .size_max = UINT32_MAX};
-        r->put.from = UNCONST(ALICE "/x");
-        r->put.to = UNCONST(BOB);
-        r->put.origin_id = UNCONST("id");
-        r->spooled.session_id = (ProtobufCBinaryData){PACKET_SENDER_SIZE, ids[i]};
-        r->spooled.may_be_resent = i == 2;
+        requests[i] = request_of(t, ids[i]);
+        requests[i].spooled.may_be_resent = i == 2;
     }
     imspool_lose_quorum(t);
     loop_reply(spool_loop(imspool_of(t)), &requests[0].message);
     IMWORLD_UNTIL(&t->c.nodes[N1], !requests[1].answered && !requests[2].answered);
     assert_false(requests[1].is_duplicate);
     assert_true(requests[2].is_duplicate);
+}
+
+/* ---- A restart --------------------------------------------------------------------------- */
+
+static void note_first_replayed(struct packet *p, void *arg)
+{
+    if (atomic_cell_get(arg) == 0)
+        atomic_cell_set(arg, p->spool_sequence);
+    packet_unref(p);
+}
+
+static void a_message_without_a_copy_gets_none_after_a_restart(void **state)
+{
+    struct test *t = *state;
+    struct imworld *w = &t->c.nodes[N1];
+    static uint8_t id[PACKET_SENDER_SIZE];
+    struct spool_request refused = request_of(t, id), accepted = request_of(t, id);
+    struct atomic_cell first = {0};
+    struct spool *restarted = NULL;
+    struct strbuf why = {0};
+    refused.has_no_copy = true;
+    imspool_lose_quorum(t);
+    spool_append(imspool_of(t), &refused);
+    spool_append(imspool_of(t), &accepted);
+    IMWORLD_UNTIL(w, !accepted.answered);
+    assert_int_equal(spool_open(w->dir.path, w->replica, &restarted, &why), 0);
+    spool_replay(restarted, note_first_replayed, &first);
+    IMWORLD_UNTIL(w, atomic_cell_get(&first) != 0);
+    spool_free(restarted);
+    assert_int_equal(atomic_cell_get(&first), accepted.spooled.sequence);
 }
 
 #define CASE(name) cmocka_unit_test_setup_teardown(name, imspool_setup, imspool_teardown)
@@ -263,6 +298,7 @@ int main(void)
         CASE(a_provisional_session_moves_once_it_has_its_messages),
         CASE(the_count_of_another_stream_confirms_no_copy),
         CASE(an_original_that_is_not_synced_yet_is_found),
+        CASE(a_message_without_a_copy_gets_none_after_a_restart),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
