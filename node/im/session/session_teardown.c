@@ -375,10 +375,13 @@ static void session_teardown_close_due(struct message *m, void *owner)
     (void)owner;
     struct session *s = CONTAINER_OF(m, struct session, close_later);
     s->is_close_scheduled = false;
-    if (s->is_ending)
+    if (s->is_ending) {
         session_teardown_settle(s);
-    else
-        session_teardown_end(s, s->end);
+        return;
+    }
+    if (s->end == SESSION_END_REPLACED)
+        session_mirror_keep(s, true);
+    session_teardown_end(s, s->end);
 }
 
 static void session_teardown_close_discarded(struct message *m)

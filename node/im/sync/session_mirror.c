@@ -99,15 +99,16 @@ static void session_mirror_end(struct im_worker *w, struct live_session *l)
 
 /* ---- Changes from the log --------------------------------------------------------------- */
 
-/* Whether a newer session has its full JID, and inherits its presence. */
-static bool session_mirror_has_successor(struct im_worker *w, const struct live_session *l)
+/* The node of a newer session that has its full JID and inherits its presence, or 0. */
+static uint64_t session_mirror_successor_node(struct im_worker *w, const struct live_session *l)
 {
     READ_EACH (read_sessions_of, it, im_view(w->im), l->bare, NULL) {
         const struct span id = span_of(it.row->session_id.data, it.row->session_id.len);
         if (span_is(l->resource, it.row->resource) && !span_equal(session_mirror_id(l), id))
-            return !user_has_active_list(user_find(w, l->bare), l->resource);
+            return user_has_active_list(user_find(w, l->bare), l->resource) ? 0
+                                                                            : it.row->node_id;
     }
-    return false;
+    return 0;
 }
 
 void session_mirror_over(struct im_worker *w, struct span session_id, bool is_replaced)
@@ -115,7 +116,7 @@ void session_mirror_over(struct im_worker *w, struct span session_id, bool is_re
     struct live_session *l = hashmap_find(&w->mirrors, session_id);
     if (!l)
         return;
-    if (is_replaced && session_mirror_has_successor(w, l)) {
+    if (is_replaced && session_mirror_successor_node(w, l)) {
         l->is_replaced = true;
         l->is_available = false;
         l->changed_ms = im_worker_now_ms(w);
@@ -140,8 +141,18 @@ void session_mirror_end_user(struct user *u)
 void session_mirror_keep(struct session *s, bool is_replaced)
 {
     struct im_worker *w = s->worker;
-    if (is_replaced && !session_mirror_has_successor(w, &s->live))
+    const uint64_t node = is_replaced ? session_mirror_successor_node(w, &s->live) : 0;
+    if (is_replaced && (node == 0 || node == w->im->config.node_id))
         return;
+    /* The successor's mirror comes first if the session has waited for a bind (claim.c). */
+    for (struct live_session *l = s->user->live_sessions; l && is_replaced; l = l->next)
+        if (!l->session && l->epoch && span_equal(l->resource, s->live.resource) &&
+            live_session_is_newer(l, &s->live)) {
+            if (l->presence_n == 0)
+                live_session_inherit(l, &s->live);
+            session_mirror_watch(w, l);
+            return;
+        }
     struct live_session *l = mem_zeroed(1, sizeof(*l));
     *l = s->live;
     l->next = NULL;

@@ -161,6 +161,26 @@ static void a_cancelled_bind_ends_the_session_that_it_replaced(void **state)
     imclient_await(&t->a, "P " BOB "/y unavailable");
 }
 
+/* Bob's client gives up a bind at N1, where its former session is, and binds at N2. */
+static void a_refused_bind_leaves_the_presence_to_the_newer_session(void **state)
+{
+    struct test *t = *state;
+    struct imworld *w = &t->c.nodes[N1];
+    imcluster_sign_in(&t->c, &t->a, N1, "alice", "x");
+    imcluster_sign_in(&t->c, &t->b, N1, "bob", "y");
+    imclient_await(&t->a, "P " BOB "/y available 0");
+    imcluster_kill(&t->c, N1);
+    imclient_bind(&t->b2, &t->c.nodes[N2], "bob", "y");
+    imclient_start_bind(&t->b3, w, "bob", "y");
+    session_request_cancel(t->b3.request);
+    imcluster_heal(&t->c, N1);
+    imcluster_follow(&t->c);
+    IMWORLD_UNTIL(w, t->b.is_ended);
+    imclient_show(&t->b2, PRESENCE_AVAILABLE, 5, NULL);
+    imclient_await(&t->a, "P " BOB "/y available 5");
+    assert_int_equal(imclient_times(&t->a, "P " BOB "/y unavailable"), 0);
+}
+
 static void a_malformed_update_makes_no_mirror(void **state)
 {
     static const struct {
@@ -259,6 +279,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_cancelled_bind_does_not_replace_a_newer_session,
                                         imcluster_setup, imcluster_teardown),
         cmocka_unit_test_setup_teardown(a_cancelled_bind_ends_the_session_that_it_replaced,
+                                        imcluster_setup, imcluster_teardown),
+        cmocka_unit_test_setup_teardown(a_refused_bind_leaves_the_presence_to_the_newer_session,
                                         imcluster_setup, imcluster_teardown),
         cmocka_unit_test_setup_teardown(a_malformed_update_makes_no_mirror, imcluster_setup,
                                         imcluster_teardown),
