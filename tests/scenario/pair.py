@@ -318,6 +318,9 @@ def a_crash_costs_no_room():
     for name in names:
         ghost = alice.ask("<ping xmlns='urn:xmpp:ping'/>", to=f"{room}/{name}-old")
         expect(condition(ghost) == "item-not-found", show(ghost))
+    # A session that began without a quorum moves only once its client has confirmed its messages.
+    bob.send(f"<a xmlns='{SM_NS}' h='{bob.received}'/>")
+    wait_acknowledged(bob, 303)
     bob.cut()
     bob, answer = resume_at(lost, names[1], bob)
     expect(answer.tag == SM + "resumed" and answer.get("h") == "303", show(answer))
