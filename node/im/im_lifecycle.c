@@ -118,9 +118,9 @@ static void im_worker_end_sessions(struct im_worker *w)
     for (size_t at = 0; at < ids.size; at += SESSION_ID_SIZE) {
         struct session *s = hashmap_find(&w->sessions, span_of(ids.data + at, SESSION_ID_SIZE));
         if (s)
-            session_teardown_end(s, session_teardown_may_move(s) ? SESSION_END_ELSEWHERE
-                                                                 : SESSION_END_SHUTDOWN);
+            session_teardown_shut_down(s);
     }
+    live_send_flush(&w->live_send);
 }
 
 bool im_lifecycle_prepare_close(struct im *im, unsigned index)

@@ -257,6 +257,8 @@ void live_session_pack(const struct live_session *l, const struct presence *left
     m.bound_us = l->bound_us;
     m.bound_index = l->bound_index;
     m.has_client = l->has_client;
+    m.is_attaching = l->is_attaching;
+    m.is_handed_over = l->is_handed_over;
     m.last_put = l->last_put;
     m.presence_n = l->presence_n;
     m.safe = l->safe;
@@ -396,6 +398,8 @@ void live_session_take(struct live_session *l, const Live__Session *m)
     l->has_provisional_messages = m->has_provisional_messages;
     l->group_index = m->group_index;
     l->has_client = m->has_client;
+    l->is_attaching = m->is_attaching;
+    l->is_handed_over = m->is_handed_over;
     l->is_receiver = m->is_receiver;
     l->has_carbons = m->has_carbons;
     l->wants_roster = m->wants_roster;

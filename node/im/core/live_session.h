@@ -52,6 +52,8 @@ struct live_session {
     bool is_receiver;         /* takes messages without showing presence */
     bool has_marks;           /* its messages need send marks */
     bool has_provisional_messages; /* from before its claim, and not confirmed (binding.h) */
+    bool is_attaching;             /* it was claimed for a client that has no answer yet */
+    bool is_handed_over;           /* see session_teardown_shut_down() */
     bool has_carbons, wants_roster, wants_blocks, wants_privacy;
     struct live_session_event *events; /* array of LIVE_SESSION_EVENTS_MAX, or NULL */
     size_t event_count;

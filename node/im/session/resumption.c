@@ -62,6 +62,7 @@ static void resumption_complete(struct session *s)
 {
     struct session_request *r = s->resume;
     s->resume = NULL;
+    s->live.is_attaching = false;
     if (r->is_cancelled) {
         live_send_update(s, 0, NULL); /* this node owns the session anyway */
         session_teardown_wait(s);
@@ -160,6 +161,7 @@ static void resumption_claimed(struct session_request *r)
     s->is_resuming = false;
     if (row) {
         s->live.epoch = row->epoch;
+        s->live.is_attaching = true;
         live_session_confirm_marks(&s->live, r->h);
         live_session_drop_marks(&s->live);
         s->may_have_moved = s->is_resume_refused = false;
@@ -302,11 +304,13 @@ static void resumption_ended(struct session_request *r)
         return;
     }
     const uint64_t h = result->session ? resumption_final_h(r, result->session) : 0;
-    claim_answer_resume(r, SESSION_RESUME_FAILED, NULL, MAX(h, r->failed_h));
+    claim_answer_resume(r, r->outcome, NULL, MAX(h, r->failed_h));
 }
 
 static void resumption_end_row(struct session_request *r, const Store__SessionRow *row)
 {
+    const struct live_session *copy =
+        hashmap_find(&r->worker->mirrors, span_of(r->id, SESSION_ID_SIZE));
     Store__SessionEnd end = STORE__SESSION_END__INIT;
     end.session_id.data = (uint8_t *)r->id;
     end.session_id.len = SESSION_ID_SIZE;
@@ -315,6 +319,8 @@ static void resumption_end_row(struct session_request *r, const Store__SessionRo
     end.client_h = takeover_check_full_h(row->client_h, r->client_h);
     end.is_resume_failed = true;
     r->failed_h = resumption_final_h(r, row);
+    r->outcome = takeover_check_knows_count(r->worker, row, copy) ? SESSION_RESUME_FAILED
+                                                                  : SESSION_RESUME_UNCOUNTED;
     if (row->ended_us == 0 && row->is_resumable && !r->worker->is_alone)
         log_warn("im: a session cannot be resumed, because its latest state may be lost",
                  LOG_SPAN("user", span_text(row->user)));
@@ -337,34 +343,42 @@ static bool resumption_may_wait(struct session_request *r)
         return false;
     if (r->look_count == 1)
         resumption_ask_peers(r);
-    r->retry.expired = resumption_look_due;
-    r->retry.arg = r;
+    r->retry = (struct wheel_timer){.expired = resumption_look_due, .arg = r};
     loop_timer_after(w->loop, &r->retry, LOOK_MS);
     return true;
 }
 
-static void resumption_pair_answered(void *arg)
+static void resumption_judge_pair(struct session_request *r, bool is_partner_settled)
 {
-    struct session_request *r = arg;
     struct im_worker *w = r->worker;
-    r->is_pair_checked = w->peer_count > 0 && r->live_barrier.missing_count == 0 &&
-                         !r->live_barrier.has_pending &&
-                         !degraded_send_has_pending(w, span_text(r->user_name));
+    r->is_pair_checked =
+        is_partner_settled && !degraded_send_has_pending(w, span_text(r->user_name));
     if (r->is_pair_checked) {
         resumption_look(r);
     } else if (++r->ask_count >= ASKS_MAX) {
         r->outcome = SESSION_RESUME_BUSY;
         claim_answer_later(r);
     } else {
-        r->retry.expired = resumption_look_due;
-        r->retry.arg = r;
+        r->retry = (struct wheel_timer){.expired = resumption_look_due, .arg = r};
         loop_timer_after(w->loop, &r->retry, LOOK_MS);
     }
 }
 
-/* Continues the request once neither node has such stanzas. */
-static void resumption_check_pair(struct session_request *r)
+static void resumption_pair_answered(void *arg)
 {
+    struct session_request *r = arg;
+    resumption_judge_pair(r, r->worker->peer_count > 0 && r->live_barrier.missing_count == 0 &&
+                                 !r->live_barrier.has_pending);
+}
+
+/* Continues the request once neither node has stanzas that it accepted without a quorum. */
+static void resumption_check_pair(struct session_request *r, const Store__SessionRow *row,
+                                  const struct live_session *copy)
+{
+    if (!takeover_check_must_ask(r->worker, row, copy)) {
+        resumption_judge_pair(r, true);
+        return;
+    }
     resumption_ask_peers(r);
     r->live_barrier.done = resumption_pair_answered;
     r->live_barrier.arg = r;
@@ -408,7 +422,7 @@ static void resumption_elsewhere(struct session_request *r)
     if (is_overtaken || !is_mine)
         claim_answer_later(r);
     else if (is_in_pair && !r->is_pair_checked)
-        resumption_check_pair(r);
+        resumption_check_pair(r, row, copy);
     else if (is_living && !is_newest && resumption_may_wait(r))
         (void)0;
     else if (may_resume && !takeover_check_is_count_lost(w, row, copy))
@@ -508,8 +522,7 @@ static void resumption_read_refused(struct session_request *r, int rc)
         claim_answer_later(r);
         return;
     }
-    r->retry.expired = resumption_inform_due;
-    r->retry.arg = r;
+    r->retry = (struct wheel_timer){.expired = resumption_inform_due, .arg = r};
     loop_timer_after(w->loop, &r->retry, LOOK_MS);
 }
 

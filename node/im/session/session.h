@@ -68,6 +68,7 @@ void session_bind(struct im_worker *w, const struct session_options *options,
 enum session_resumed {
     SESSION_RESUMED,          /* reply with h; missed stanzas follow after the callback */
     SESSION_RESUME_FAILED,    /* the session has ended; h is exact and may be reported */
+    SESSION_RESUME_UNCOUNTED, /* the session has ended; this node cannot know its h */
     SESSION_RESUME_UNKNOWN,   /* no such session of this user */
     SESSION_RESUME_BAD_COUNT, /* client_h is impossible, h were sent; the session remains */
     SESSION_RESUME_BUSY,      /* the store cannot accept a claim now; retry later */

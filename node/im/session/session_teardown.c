@@ -20,6 +20,7 @@
 #include "node/im/presence/temporary_presence.h"
 #include "node/im/room/occupancy.h"
 #include "node/im/session/resumption.h"
+#include "node/im/session/takeover_check.h"
 #include "node/im/stream/hold_queue.h"
 #include "node/im/stream/session_input.h"
 #include "node/im/sync/live_send.h"
@@ -256,9 +257,21 @@ void session_teardown_give_up(struct im_worker *w)
     }
 }
 
-bool session_teardown_may_move(const struct session *s)
+/* Whether another node can resume it. */
+static bool session_teardown_may_move(const struct session *s)
 {
     return s->worker->peer_count > 0 && s->is_resumable && s->outbound.has_acks;
+}
+
+void session_teardown_shut_down(struct session *s)
+{
+    const bool may_move = session_teardown_may_move(s);
+    if (may_move && takeover_check_is_in_pair(s->worker)) {
+        s->live.has_client = s->live.is_attaching = false;
+        s->live.is_handed_over = !degraded_send_has_pending(s->worker, s->live.bare);
+        live_send_last(s);
+    }
+    session_teardown_end(s, may_move ? SESSION_END_ELSEWHERE : SESSION_END_SHUTDOWN);
 }
 
 void session_teardown_moved(struct session *s)

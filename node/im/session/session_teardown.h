@@ -27,8 +27,10 @@ void session_teardown_close_later(struct session *s, enum session_end why);
  * callback and drops the input that it has not proposed. */
 void session_teardown_fence(struct session *s);
 
-/* Whether another node can resume it (SESSION_END_ELSEWHERE). */
-bool session_teardown_may_move(const struct session *s);
+/* Ends the session because the node stops. It is left to another node if one can resume it. In
+ * a pair, the partner could not ask this node for the session's count afterwards, so it gets a
+ * last record that has the answer (takeover_check.h). */
+void session_teardown_shut_down(struct session *s);
 /* Drops the connection of a session that has a client, so that the client tries to resume. */
 void session_teardown_disconnect(struct session *s);
 /* Disconnects the client while the node keeps running. The session waits here to be resumed

@@ -41,7 +41,8 @@ struct session *takeover_session(struct user *u, struct live_session *copy,
         s->live.safe = 0;
     s->live.epoch = row->epoch;
     s->live.version = 0;
-    s->live.has_client = false;
+    s->live.has_client = s->live.is_handed_over = false;
+    s->live.is_attaching = true;
     s->live.node_id = row->node_id;
     s->live.node_epoch = row->node_epoch;
     if (row->claim_index > s->live.last_put)

@@ -23,7 +23,16 @@ bool takeover_check_is_in_pair(const struct im_worker *w);
 /* Whether stanzas that were acknowledged without a quorum have yet to take effect, or the
  * client has yet to confirm what it got as a provisional session. */
 bool takeover_check_has_pending(const Store__SessionRow *row, const struct live_session *copy);
-/* Whether the owner may have acknowledged more than is known. */
+/* Whether the other node of a pair must confirm that it has no such stanzas. It has done so in
+ * advance for a session that it has handed over. An ended session can be refused without an
+ * answer. copy may be NULL. */
+bool takeover_check_must_ask(const struct im_worker *w, const Store__SessionRow *row,
+                             const struct live_session *copy);
+/* Whether the row and the mirror cover all that the owner has acknowledged without a quorum. If
+ * not, a refusal must report no h. copy may be NULL. */
+bool takeover_check_knows_count(const struct im_worker *w, const Store__SessionRow *row,
+                                const struct live_session *copy);
+/* Whether no count is known from which the session can continue. */
 bool takeover_check_is_count_lost(const struct im_worker *w, const Store__SessionRow *row,
                                   const struct live_session *copy);
 

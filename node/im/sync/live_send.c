@@ -415,6 +415,15 @@ static void live_send_mirror(struct im_worker *w, uint64_t to, const struct live
     (void)live_send_add(w, to, false, &note);
 }
 
+void live_send_last(struct session *s)
+{
+    const struct live_receive *in = &s->worker->live_receive;
+    s->live.version++;
+    for (size_t i = 0; i < in->peer_count; i++)
+        if (in->peers[i].lost_ms == 0)
+            live_send_mirror(s->worker, in->peers[i].node, &s->live);
+}
+
 void live_send_correct(struct im_worker *w, const struct live_session *l)
 {
     live_send_mirror(w, l->node_id, l);

@@ -87,6 +87,10 @@ void live_send_marks(struct session *s, uint64_t seq);
 void live_send_room_status(struct session *s, uint64_t n, Live__RoomStatus *status,
                            uint64_t after_index);
 
+/* Sends the session's last record. The worker does not close before the other nodes have it, or
+ * are lost. */
+void live_send_last(struct session *s);
+
 /* Notifies a session's owner that its presence is older than one seen here. */
 void live_send_correct(struct im_worker *w, const struct live_session *l);
 

@@ -358,8 +358,9 @@ static void xmpp_session_resumed(void *arg, enum session_resumed outcome, struct
 
     f->request = NULL;
     f->is_resume_refused = outcome == SESSION_RESUME_BUSY;
-    f->is_resume_failed =
-        outcome == SESSION_RESUME_FAILED || outcome == SESSION_RESUME_OVERTAKEN;
+    f->is_resume_failed = outcome == SESSION_RESUME_FAILED ||
+                          outcome == SESSION_RESUME_UNCOUNTED ||
+                          outcome == SESSION_RESUME_OVERTAKEN;
     switch (outcome) {
     case SESSION_RESUMED: {
         xmpp_session_has_session(f, s);
@@ -375,6 +376,7 @@ static void xmpp_session_resumed(void *arg, enum session_resumed outcome, struct
     case SESSION_RESUME_FAILED:
         xmpp_session_refuse_resume(f, STANZA_ERROR_ITEM_NOT_FOUND, true, h);
         return;
+    case SESSION_RESUME_UNCOUNTED:
     case SESSION_RESUME_UNKNOWN:
         xmpp_session_refuse_resume(f, STANZA_ERROR_ITEM_NOT_FOUND, false, 0);
         return;

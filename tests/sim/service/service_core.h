@@ -53,6 +53,7 @@ struct service_node {
     uint64_t served_us; /* when its IM core started */
     uint64_t paused_until_us;
     uint64_t hung_until_us; /* end of the cluster thread's last hang */
+    uint64_t stop_us;       /* when its clean stop began; 0: it is not stopping */
     bool is_running, has_reported;
     unsigned closed_count;
     bool is_closed;
@@ -144,7 +145,8 @@ struct service_device {
     bool binds_after_refusal; /* on the same stream, instead of trying to resume again */
     bool gives_up_messages;   /* after a resumption, it may not resend the last ones */
     uint64_t last_id;
-    bool is_abandoning; /* its bind names a session that it could not resume */
+    uint64_t handed_move; /* the connection on which it must resume after a handover, or 0 */
+    bool is_abandoning;   /* its bind names a session that it could not resume */
 
     /* Its session, as the client knows it. */
     char id[SESSION_ID_SIZE];
@@ -242,6 +244,8 @@ void service_user_name(size_t user, char *ret_name); /* SERVICE_ADDRESS_SIZE */
 void service_node_install(struct service *s, size_t number);
 void service_node_start(struct service_node *n);
 void service_node_crash(struct service_node *n, bool is_power_cut);
+/* Closes the node's IM core. is_closed is set once that is done. A crash ends the process. */
+void service_node_stop(struct service_node *n);
 /* The node starts under a new ID, with only its spool. */
 void service_node_replace(struct service_node *n, uint64_t id);
 void service_node_pause(struct service_node *n, uint64_t until_us);
@@ -302,6 +306,8 @@ uint64_t service_stream_process(const struct service_stream *stream);
 size_t service_stream_node(const struct service_stream *stream);
 /* Breaks all connections of a node whose process has crashed. */
 void service_stream_crash(struct service_node *n);
+/* The same for a node that stops. It cancels their requests. */
+void service_stream_stop(struct service_node *n);
 void service_stream_done(struct service *life);
 
 /* ---- service_device.c ------------------------------------------------------------------- */
@@ -361,6 +367,11 @@ void service_judge_got(struct service_device *d, struct span text, bool is_degra
 /* The device resumed its session. presence_n: the count of the last presence that the node
  * knows. */
 void service_judge_resumed(struct service_device *d, uint64_t presence_n);
+/* A node of a pair is about to stop. Unless other faults interfere, its clients must resume at
+ * their next attempt. */
+void service_judge_stopping(const struct service_node *n, const struct service_node *partner);
+/* The device's request to resume was answered. */
+void service_judge_handed_over(const struct service_device *d, enum session_resumed outcome);
 /* Whether the final invariants hold. If not, why describes the first violation. */
 bool service_judge_is_settled(struct service *s, struct strbuf *why);
 
@@ -380,7 +391,7 @@ size_t service_log_find_returned(const struct service *s, uint64_t index);
 void service_doubt(struct service_device *d, uint64_t presence_n);
 /* Whether a failed resumption may report this h although more was acknowledged: it omits only
  * transient stanzas, and two nodes have lost their memory since. Or it omits only what another
- * process has acknowledged without a quorum. */
+ * process has acknowledged without a quorum. A pair must report no h in both cases. */
 bool service_doubt_allows_h(const struct service_device *d, uint64_t h);
 /* Whether the network was partitioned at any time since since_us, or shortly before. */
 bool service_doubt_was_partitioned(const struct service *s, uint64_t since_us);

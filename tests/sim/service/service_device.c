@@ -297,6 +297,7 @@ static void device_resumed(struct service_device *d, uint64_t h, uint64_t presen
     SERVICE_TRACE(s, "%s resumed at n%zu: %" PRIu64 " of %" PRIu64, d->address,
                   service_stream_node(d->stream) + 1, h, d->sent);
     s->report->resumes++;
+    service_judge_handed_over(d, SESSION_RESUMED);
     d->stale_until_us = s->clock.now_us + SERVICE_STALE_US;
     d->state = SERVICE_ONLINE;
     d->local_stream = NULL;
@@ -321,10 +322,15 @@ static void device_refused(struct service_device *d, enum session_resumed outcom
 {
     struct service *s = d->service;
     SERVICE_TRACE(s, "%s cannot resume: %d, %" PRIu64, d->address, (int)outcome, h);
+    service_judge_handed_over(d, outcome);
     switch (outcome) {
     case SESSION_RESUME_FAILED:
         s->report->failed_resumes++;
         device_acked(d, service_doubt_allows_h(d, h) ? d->acked : h);
+        device_forget_session(d);
+        break;
+    case SESSION_RESUME_UNCOUNTED: /* the store must recognize what the device resends */
+        s->report->failed_resumes++;
         device_forget_session(d);
         break;
     case SESSION_RESUME_UNKNOWN:

@@ -65,6 +65,8 @@ bool service_doubt_allows_h(const struct service_device *d, uint64_t h)
 {
     const struct service *s = d->service;
     size_t lost_count = 0;
+    if (s->node_count == 2)
+        return false;
     for (size_t i = 0; i < s->node_count; i++)
         lost_count += !s->nodes[i].im || s->nodes[i].served_us > d->acked_us;
     if (d->local_stream &&

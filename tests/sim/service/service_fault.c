@@ -26,8 +26,12 @@ static void fault_kill(struct service *s, size_t node)
 {
     const bool is_power_cut = may(s, SERVICE_FAULT_POWER_CUTS) &&
                               (!may(s, SERVICE_FAULT_CRASHES) || service_below(s, 2));
-    if (s->report->crashes < s->crashes_max && (is_power_cut || may(s, SERVICE_FAULT_CRASHES)))
-        service_node_crash(&s->nodes[node], is_power_cut);
+    if (s->report->crashes >= s->crashes_max ||
+        !(is_power_cut || may(s, SERVICE_FAULT_CRASHES)))
+        return;
+    service_node_crash(&s->nodes[node], is_power_cut);
+    for (size_t i = 0; i < SERVICE_DEVICES; i++)
+        s->devices[i].handed_move = 0;
 }
 
 static void fault_cut(struct service *s, size_t node)

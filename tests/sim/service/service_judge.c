@@ -5,6 +5,7 @@
  *   device gets a message twice, and the messages from one device to another stay in order.
  * - An acknowledged receipt reaches a device of the user, and none before its message.
  * - XEP-0198 counts never decrease (service_device.c), and match those of the other end.
+ * - The clients of a pair's node resume on its partner after a handover.
  * - A device that resumes was never shown as offline.
  * - At the end, every device sees every current presence, the inboxes are empty, the log holds
  *   exactly the existing sessions, and all nodes have the same state. */
@@ -14,6 +15,9 @@
 
 #include "base/util/hashmap.h"
 #include "base/util/mem.h"
+#include "node/im/core/im_worker.h"
+#include "node/im/core/session_state.h"
+#include "node/im/message/degraded_send.h"
 #include "node/im/stream/order_barrier.h"
 #include "replication/raft/level.h"
 #include "replication/read/read.h"
@@ -276,6 +280,46 @@ void service_judge_got(struct service_device *d, struct span text, bool is_degra
         service_block_done(d, strtoull(line + 2, NULL, 10));
 }
 
+/* ---- Handovers --------------------------------------------------------------------------- */
+
+/* Whether a session is in the log, the node has nothing left from an outage, and the nodes
+ * reach each other. */
+static bool judge_can_hand_over(const struct service_device *d, const struct service_node *n,
+                                const struct service_node *partner)
+{
+    const struct span user = im_bare(span_text(d->address));
+    struct im_worker *w = im_worker_of(n->im, user), *other = im_worker_of(partner->im, user);
+    const struct session *session = hashmap_find(&w->sessions, span_of(d->id, SESSION_ID_SIZE));
+    return session && session->is_resumable_stored && session->live.epoch &&
+           !session->live.has_provisional_messages && !degraded_send_has_pending(w, user) &&
+           w->peer_count && other->peer_count;
+}
+
+void service_judge_stopping(const struct service_node *n, const struct service_node *partner)
+{
+    struct service *s = n->service;
+    const struct membership *members = replicator_membership(sim_node_replicator(n->node));
+    const bool is_calm = !(s->faults & (SERVICE_FAULT_DISKS | SERVICE_FAULT_HANGS)) &&
+                         membership_is_voter(members, s->ids[partner->number]) &&
+                         service_node_leader(s) < s->node_count;
+    for (struct service_device *d = s->devices; d < s->devices + SERVICE_DEVICES; d++) {
+        const bool is_here =
+            d->state == SERVICE_ONLINE && service_stream_node(d->stream) == n->number;
+        d->handed_move =
+            is_calm && is_here && judge_can_hand_over(d, n, partner) ? d->moves + 1 : 0;
+    }
+}
+
+void service_judge_handed_over(const struct service_device *d, enum session_resumed outcome)
+{
+    struct service *s = d->service;
+    if (d->handed_move != d->moves || s->is_partitioned || s->partitioned_us)
+        return;
+    s->report->handed_resumes++;
+    if (outcome != SESSION_RESUMED)
+        sim_history_broken(&s->history, "%s cannot resume after a handover", d->address);
+}
+
 /* ---- Final checks ------------------------------------------------------------------------ */
 
 /* The sender will resend a refused message, so no device may have received it, except as an
@@ -449,7 +493,7 @@ bool service_judge_is_settled(struct service *s, struct strbuf *why)
 {
     strbuf_clear(why);
     for (size_t i = 0; i < s->node_count; i++)
-        if (!s->nodes[i].im) {
+        if (!s->nodes[i].im || s->nodes[i].stop_us) {
             strbuf_printf(why, "n%zu is not serving", i + 1);
             return false;
         }

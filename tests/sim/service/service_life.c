@@ -120,6 +120,8 @@ int service_life_run(const struct sim_config *config, struct service_report *ret
     const size_t larger = service_below(s, 5) == 0 ? 5 : 3;
     const size_t drawn = config->seed % 4 == 0 ? 2 : larger;
     s->node_count = config->node_count ? config->node_count : drawn;
+    if (s->node_count != 2)
+        s->faults &= ~(uint32_t)SERVICE_FAULT_STOPS;
     const uint64_t seconds = config->seconds ? config->seconds : 3 + service_below(s, 10);
     if (service_below(s, 5) == 0)
         s->faults &= ~(uint32_t)SERVICE_FAULT_ROUGH;

@@ -24,18 +24,20 @@ enum service_fault {
     SERVICE_FAULT_BLOCKS = 1 << 10,     /* users block each other for a while */
     SERVICE_FAULT_HUNG_DISKS = 1 << 11, /* writes do not complete for many seconds */
     SERVICE_FAULT_MOVES = 1 << 12,      /* clients change nodes as the quorum returns */
-    SERVICE_FAULT_ALL = (1 << 13) - 1,
+    SERVICE_FAULT_STOPS = 1 << 13,      /* a pair's nodes stop, and hand over their votes */
+    SERVICE_FAULT_ALL = (1 << 14) - 1,
     /* The faults that make nodes lag. */
-    SERVICE_FAULT_ROUGH = ((1 << 5) - 1) | SERVICE_FAULT_HUNG_DISKS,
+    SERVICE_FAULT_ROUGH = ((1 << 5) - 1) | SERVICE_FAULT_HUNG_DISKS | SERVICE_FAULT_STOPS,
 };
 
 struct service_report {
     struct sim_trace trace;
     uint64_t messages, received, sign_ins, resumes, moves, failed_resumes, unknown_resumes;
-    uint64_t crashes, takeovers, fetched;
-    uint64_t early_copies; /* that devices got */
-    uint64_t doubts;       /* service_doubt.c */
-    uint64_t settled_ms;   /* the longest recovery time */
+    uint64_t crashes, takeovers, handovers, fetched;
+    uint64_t handed_resumes; /* that the checker required after a handover */
+    uint64_t early_copies;   /* that devices got */
+    uint64_t doubts;         /* service_doubt.c */
+    uint64_t settled_ms;     /* the longest recovery time */
 };
 
 /* Returns 0, or ERR_CORRUPT with a message in why. */

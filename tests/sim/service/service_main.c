@@ -23,6 +23,8 @@ static int services_run(const struct sim_config *config, struct sim_trace *ret_t
     all.unknown_resumes += one.unknown_resumes;
     all.crashes += one.crashes;
     all.takeovers += one.takeovers;
+    all.handovers += one.handovers;
+    all.handed_resumes += one.handed_resumes;
     all.early_copies += one.early_copies;
     all.doubts += one.doubts;
     all.fetched += one.fetched;
@@ -33,14 +35,15 @@ static int services_run(const struct sim_config *config, struct sim_trace *ret_t
 
 static void services_print_sum(void)
 {
-    (void)printf("%" PRIu64 " steps, %" PRIu64 " messages, %" PRIu64 " received, %" PRIu64
-                 " early copies, %" PRIu64 " sign-ins, %" PRIu64 " resumes, %" PRIu64
-                 " failed resumes, %" PRIu64 " unknown, %" PRIu64 " crashes, %" PRIu64
-                 " takeovers, %" PRIu64 " snapshots fetched, %" PRIu64
-                 " doubts; recovered after %" PRIu64 " ms at most",
-                 all.trace.steps, all.messages, all.received, all.early_copies, all.sign_ins,
-                 all.resumes, all.failed_resumes, all.unknown_resumes, all.crashes,
-                 all.takeovers, all.fetched, all.doubts, all.settled_ms);
+    (void)printf(
+        "%" PRIu64 " steps, %" PRIu64 " messages, %" PRIu64 " received, %" PRIu64
+        " early copies, %" PRIu64 " sign-ins, %" PRIu64 " resumes, %" PRIu64
+        " failed resumes, %" PRIu64 " unknown, %" PRIu64 " crashes, %" PRIu64
+        " takeovers, %" PRIu64 " handovers, %" PRIu64 " resumes required after them, %" PRIu64
+        " snapshots fetched, %" PRIu64 " doubts; recovered after %" PRIu64 " ms at most",
+        all.trace.steps, all.messages, all.received, all.early_copies, all.sign_ins,
+        all.resumes, all.failed_resumes, all.unknown_resumes, all.crashes, all.takeovers,
+        all.handovers, all.handed_resumes, all.fetched, all.doubts, all.settled_ms);
 }
 
 int main(int argc, char **argv)

@@ -253,6 +253,8 @@ void service_node_start(struct service_node *n)
     if (!sim_node_is_running(n->node))
         return;
     n->life++;
+    n->closed_count = 0;
+    n->is_closed = false;
     n->started_us = s->clock.now_us;
     n->replica = service_replica_new(n->node, s->ids[n->number], &s->clock, prng_next(&s->prng),
                                      s->faults & SERVICE_FAULT_HANGS);
@@ -289,6 +291,22 @@ static void node_close_cluster(void *arg)
     service_cluster_close(&((struct service_node *)arg)->cluster);
 }
 
+static void node_close_im(struct service_node *n)
+{
+    for (unsigned i = 0; i < SERVICE_WORKERS; i++) {
+        struct opening opening = {n, i};
+        service_loop_call(n->loops[i], node_close_worker, &opening);
+    }
+}
+
+void service_node_stop(struct service_node *n)
+{
+    SERVICE_TRACE(n->service, "n%zu begins to stop", n->number + 1);
+    n->stop_us = n->service->clock.now_us;
+    node_close_im(n);
+    service_stream_stop(n);
+}
+
 /* Shuts down a crashed process in isolation, only to free its memory. */
 static void node_shut_down(struct service_node *n)
 {
@@ -297,12 +315,9 @@ static void node_shut_down(struct service_node *n)
     loops[SERVICE_WORKERS + 1] = n->spool ? spool_loop(n->spool) : NULL;
     service_loop_call(cluster_loop_of(n), node_close_cluster, n);
     service_replica_close(n->replica);
-    n->closed_count = 0;
-    n->is_closed = false;
-    for (unsigned i = 0; i < SERVICE_WORKERS && n->im; i++) {
-        struct opening opening = {n, i};
-        service_loop_call(n->loops[i], node_close_worker, &opening);
-    }
+    if (n->im && !n->stop_us)
+        node_close_im(n);
+    n->stop_us = 0;
     if (n->im && !service_loop_finish(loops, COUNT_OF(loops), &n->is_closed))
         sim_history_broken(&n->service->history, "the IM core of node %zu does not shut down",
                            n->number + 1);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The operator of a pair (replication/pair.h). While one node is down, the other may be told to
- * take over. The partner then joins again under a new ID, and keeps only its spool. */
+/* The operator of a pair (replication/pair.h). A node may be stopped, and then hands over its
+ * vote. While one node is down, the other may be told to take over. The partner then joins
+ * again under a new ID, and keeps only its spool. */
 #include <inttypes.h>
 
 #include "replication/raft/command.h"
@@ -12,6 +13,9 @@ enum {
     /* Looks until each of these steps, on average. */
     TAKEOVER_LOOKS = 40,
     REJOIN_LOOKS = 20,
+    STOP_LOOKS = 30,
+    RESTART_LOOKS = 15,
+    STOP_US = 8000 * SIM_CLOCK_MS, /* until a stop gives up the handover */
 };
 
 static struct service_node *pair_partner_of(const struct service_node *n)
@@ -74,12 +78,55 @@ static void pair_look_at(struct service_node *n)
     }
 }
 
+/* As presence_node.c and cluster_leave.c do: the sessions first, and then the vote. */
+static void pair_continue_stop(struct service_node *n)
+{
+    struct service *s = n->service;
+    const struct service_node *partner = pair_partner_of(n);
+    struct replicator *r = sim_node_replicator(n->node);
+    const bool is_voter = membership_is_voter(replicator_membership(r), s->ids[n->number]);
+    const bool is_offering = is_voter &&
+                             membership_voter_count(replicator_membership(r)) == 2 &&
+                             partner->is_running && !partner->stop_us;
+    if (s->clock.now_us < n->stop_us + STOP_US && (!n->is_closed || is_offering)) {
+        if (n->is_closed)
+            replicator_pair_hand_over(r);
+        return;
+    }
+    s->report->handovers += !is_voter;
+    service_node_crash(n, false);
+}
+
+/* Any node may stop, also the only voter. */
+static void pair_look_at_stop(struct service_node *n)
+{
+    struct service *s = n->service;
+    const struct service_node *partner = pair_partner_of(n);
+    if (s->clock.now_us < n->paused_until_us)
+        return;
+    if (!n->is_running) {
+        if (s->is_healing || service_below(s, RESTART_LOOKS) == 0)
+            service_node_start(n);
+    } else if (n->stop_us) {
+        pair_continue_stop(n);
+    } else if (!s->is_healing && n->im && partner->im && !partner->stop_us &&
+               service_below(s, STOP_LOOKS) == 0) {
+        service_judge_stopping(n, partner);
+        service_node_stop(n);
+    }
+}
+
 static void pair_happens(struct sim_clock_event *event, void *arg)
 {
     struct service *s = arg;
     sim_clock_set(&s->clock, event, s->clock.now_us + LOOK_US);
     pair_look_at(&s->nodes[0]);
     pair_look_at(&s->nodes[1]);
+    if (!(s->faults & SERVICE_FAULT_STOPS))
+        return;
+    pair_look_at_stop(&s->nodes[0]);
+    pair_look_at_stop(&s->nodes[1]);
+    service_setup_add_voters(s);
 }
 
 void service_pair_begin(struct service *s)

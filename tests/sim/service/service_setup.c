@@ -105,11 +105,12 @@ static void plan_happens(struct sim_clock_event *event, void *arg)
     replicator_look(r, &group);
     for (size_t i = 0; i < s->node_count; i++) {
         const struct replica_member *member = replica_group_member(&group, s->ids[i]);
-        table[i] = (struct voter_plan_node){.id = s->ids[i],
-                                            .group = "",
-                                            .is_alive = s->nodes[i].is_running,
-                                            .is_removed = s->nodes[i].is_excluded,
-                                            .is_caught_up = member && member->is_caught_up};
+        table[i] =
+            (struct voter_plan_node){.id = s->ids[i],
+                                     .group = "",
+                                     .is_alive = s->nodes[i].is_running && !s->nodes[i].stop_us,
+                                     .is_removed = s->nodes[i].is_excluded,
+                                     .is_caught_up = member && member->is_caught_up};
     }
     if (membership_voter_count(&members) == s->node_count) {
         sim_clock_cancel(&s->clock, event);

@@ -384,7 +384,7 @@ static void node_received(struct message *m, void *owner)
 struct service_stream *service_stream_open(struct service_device *d, size_t node)
 {
     struct service *life = d->service;
-    if (!life->nodes[node].im)
+    if (!life->nodes[node].im || life->nodes[node].stop_us)
         return NULL;
     struct service_stream *s = mem_zeroed(1, sizeof(*s));
     s->device = d;
@@ -438,6 +438,14 @@ void service_stream_crash(struct service_node *n)
         const struct stream_event w = {.kind = SERVICE_DOWN_LOST};
         stream_event_send(s, &w, DELAY_US + service_below(life, BROKEN_US));
     }
+}
+
+void service_stream_stop(struct service_node *n)
+{
+    for (struct service_stream *s = n->service->streams; s; s = s->next)
+        if (s->node == n && s->life == n->life)
+            node_lost(s);
+    service_stream_crash(n);
 }
 
 void service_stream_done(struct service *life)

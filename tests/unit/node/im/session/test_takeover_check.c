@@ -173,6 +173,40 @@ static void stanzas_acknowledged_without_a_quorum_are_pending(void **state)
     }
 }
 
+/* The takeover is only in the log, so N3 still has a stream to the owner. */
+static void only_a_final_mirror_has_the_count_after_a_takeover(void **state)
+{
+    struct test *t = *state;
+    static const struct {
+        const char *name;
+        struct live_session mirror;
+        bool is_known, must_ask;
+    } cases[] = {
+        {"with a client", {.epoch = 2, .has_client = true}, false, true},
+        {"about to get a client", {.epoch = 2, .is_attaching = true}, false, true},
+        {"without a client", {.epoch = 2}, true, true},
+        {"acknowledged without a quorum", {.epoch = 2, .local_n = 1}, false, true},
+        {"handed over", {.epoch = 2, .is_handed_over = true}, true, false},
+        {"claimed again since", {.epoch = 1, .is_handed_over = true}, false, true},
+    };
+    const struct im_worker *w = im_worker_of(t->c.nodes[N3].im, SPAN(BOB));
+    Store__PairTakeover takeover = STORE__PAIR_TAKEOVER__INIT;
+    Store__ClusterRecover recover = STORE__CLUSTER_RECOVER__INIT;
+    Store__SessionRow row = STORE__SESSION_ROW__INIT;
+    row.epoch = 2;
+    row.node_id = t->c.nodes[N2].node_id;
+    row.node_epoch = 1;
+    assert_true(takeover_check_knows_count(w, &row, NULL));
+    recover.node_id = takeover.survivor_id = t->c.nodes[N1].node_id;
+    recover.takeover = &takeover;
+    imworld_commit(&t->c.nodes[N1], STORE_COMMAND(CLUSTER_RECOVER, cluster_recover, &recover));
+    assert_false(takeover_check_knows_count(w, &row, NULL));
+    for (size_t i = 0; i < COUNT_OF(cases); i++)
+        if (takeover_check_knows_count(w, &row, &cases[i].mirror) != cases[i].is_known ||
+            takeover_check_must_ask(w, &row, &cases[i].mirror) != cases[i].must_ask)
+            fail_msg("%s", cases[i].name);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -191,6 +225,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(no_roster_change_is_missed_after_a_trim,
                                         imcluster_setup, imcluster_teardown),
         cmocka_unit_test(stanzas_acknowledged_without_a_quorum_are_pending),
+        cmocka_unit_test_setup_teardown(only_a_final_mirror_has_the_count_after_a_takeover,
+                                        imcluster_setup, imcluster_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
