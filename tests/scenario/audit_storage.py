@@ -142,5 +142,18 @@ def check_reports_records_that_nothing_stores():
         wait_for("both records", lambda: len(records(node, "LogService/SetLevel")) == 2, 60)
 
 
+@case
+def check_reports_the_records_of_a_damaged_file():
+    with contextlib.closing(Server()) as node:
+        node.start()
+        expect("audit.lost" not in findings(node, "audit"))
+        node.stop()
+        (node.folder / "data/cluster/audit").write_bytes(b"\xff" * 16)
+        node.start()
+        expect("lacks at least 1 " in findings(node, "audit")["audit.lost"])
+        node.ctl("log", "set", "info")
+        expect(records(node, "LogService/SetLevel"))
+
+
 if __name__ == "__main__":
     sys.exit(cases.main())
