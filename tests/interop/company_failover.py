@@ -55,6 +55,14 @@ def restart(company, node):
 
 
 @contextlib.contextmanager
+def reboot(_company, node):
+    """A stop without a drain."""
+    node.stop()
+    yield
+    node.start()
+
+
+@contextlib.contextmanager
 def hang(_company, node):
     node.process.send_signal(signal.SIGSTOP)
     try:
@@ -82,7 +90,7 @@ def partition(company, node):
 
 
 FAULTS = (kill, drain, restart, hang, power_loss)
-PLANNED = (drain, restart)
+PLANNED = (drain, restart, reboot)
 
 
 def voters(company):
@@ -142,16 +150,24 @@ def run(parts, faults, libraries=tuple(COMMANDS), durations_s=DURATIONS_S):
         chat = company.site.keep(Chat(company, libraries, SEED))
         for fault in choices.sample(faults, len(faults)):
             occupied = node_of(company, choices.choice(chat.clients))
-            for name in company.central if fault is restart else [occupied]:
+            for name in company.central if fault in (restart, reboot) else [occupied]:
                 suffer(company, chat, fault, name, choices.choice(durations_s))
         chat.expect_archived()
         print(f"# {len(chat.archived)} acknowledged messages", flush=True)
+        return chat.clients
 
 
 @case
 def a_kill_a_drain_and_a_hung_node():
     libraries = [name for name in COMMANDS if name != "smack"]
     run(["witness"], (kill, drain, hang), libraries, [UNTIL_BACK])
+
+
+@case
+def both_nodes_of_a_pair_reboot_in_turn():
+    libraries = [name for name in COMMANDS if name not in {"smack", *WITHOUT_COUNTS}]
+    for client in run([], (reboot,), libraries, [UNTIL_BACK]):
+        expect(session_number(client) == 1 and client.found("resumed"), client.library)
 
 
 @case
