@@ -66,11 +66,11 @@ class Company(contextlib.ExitStack):
         client.wait("online")
         return client
 
-    def follow(self, lines, machine=None, secret=ADMIN_PASSWORD):
+    def follow(self, lines, machine=None, secret=ADMIN_PASSWORD, answer="y"):
         """Runs commands of the manual, those without a prompt on the given machine. Returns the
         last one's output."""
         for name, command in lines:
-            output = self[name or machine].run(command, secret)
+            output = self[name or machine].run(command, secret, answer=answer)
         return output
 
     def bring_back(self, name):

@@ -2,7 +2,7 @@
 """A machine of the example company: network, mount and UTS namespaces, with its own /etc.
 
 NodeMachine replaces the package and systemd. It has the programs under test and the package's
-user and directories, and it starts a node when `presencectl setup` calls systemctl.
+user and directories, and it starts or stops a node when a command calls systemctl.
 """
 
 import contextlib
@@ -28,12 +28,22 @@ from server import FAKETIME, ROOT
 LIMIT_S = 120
 CLONE_FS = 0x200
 BUILD = Path(os.environ.get("PRESENCED_BUILD", ROOT / "build/release")).resolve()
-START_REQUEST = "systemctl: starting"
+START_REQUEST, STOP_REQUEST = "systemctl: starting", "systemctl: stopping"
 PROGRAMS = {
-    "sudo": 'exec "$@"',
-    "systemctl": f"""[ "$1 $2 $3" = "--quiet enable --now" ] || exit 1
-echo {START_REQUEST} "$4"
-until [ -e "/run/$4.ready" ]; do sleep 0.02; done""",
+    "sudo": """[ "$1" = -u ] || exec "$@"
+user=$2
+shift 2
+exec setpriv --reuid="$user" --regid="$user" --init-groups "$@" """,
+    "systemctl": f"""for unit; do :; done
+case "$*" in
+"--quiet enable --now $unit" | "start $unit")
+    echo {START_REQUEST} "$unit"
+    until [ -e "/run/$unit.ready" ]; do sleep 0.02; done ;;
+"stop $unit")
+    echo {STOP_REQUEST} "$unit"
+    while [ -e "/run/$unit.ready" ]; do sleep 0.02; done ;;
+*) exit 1 ;;
+esac""",
 }
 
 
@@ -108,7 +118,7 @@ class Machine:
                     process.wait(LIMIT_S)
                     break
                 self.on_output(output)
-                if output.endswith("[y/N] "):
+                if output.endswith(("[y/N] ", "to confirm: ")):
                     os.write(terminal, f"{answer}\n".encode())
                 if secret and (prompt := re.search(r"([Pp]assword|Token|Secret).*: \Z", output)):
                     if "word" in prompt[1]:  # turning the echo off discards earlier input
@@ -178,6 +188,8 @@ class NodeMachine(Machine):
         for name in re.findall(rf"{START_REQUEST} presenced@(\S+)\n", output):
             if not self.nodes[name].process:
                 self.nodes[name].start()
+        for name in re.findall(rf"{STOP_REQUEST} presenced@(\S+)\n", output):
+            self.nodes[name].stop()
 
     def start(self):
         """As the unit does: with its user, directories and capability, and until the node
@@ -203,9 +215,9 @@ class NodeMachine(Machine):
 
     def stop(self):
         if self.process:
-            self.path(f"/run/presenced@{self.name}.ready").unlink(missing_ok=True)
             self.process.terminate()
             self.process.stop(LIMIT_S)
+            self.path(f"/run/presenced@{self.name}.ready").unlink(missing_ok=True)
             self.process.check()
             self.process = None
 
