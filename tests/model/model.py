@@ -36,6 +36,7 @@ RULES = (
     ("abandoned", "abandoned", ""),
     ("early", "early", ""),
     ("receipt", "receipt", "TROUBLES=2"),
+    ("identity", "identity", ""),
 )
 RULES_LONG = (
     ("receiver_2_reservations", "receiver", "TROUBLES=2 RESERVATIONS=2"),
@@ -69,6 +70,8 @@ MUTANTS = {
               "forgotten_spool", "unnamed_copy", "hidden_message", "put_in_flight"),
     "receipt": ("no_end", "confirmed_by_node", "no_fallback", "overtaken_receipt", "eager_receipt",
                 "stale_confirmation"),
+    "identity": ("no_end", "same_term", "no_wait", "no_digest", "old_verdict",
+                 "deleted_only_voter", "compacted"),
 }
 
 
