@@ -105,6 +105,8 @@ static void cluster_look_at_self(const struct cluster *c, struct cluster_report 
     replica_status(c->replica, &status);
     health_report_fill(&status, c->config.version, ret);
     c->config.look(ret, c->config.arg);
+    ret->state_index = c->group.state_index;
+    ret->state_hash = c->group.state_hash;
     ret->authority_index = c->identity.authority_index;
     if (strcmp(ret->trouble, STATE_REPAIR_NO_SOURCE) != 0)
         checkpoint_pull_report(&c->pull, ret);
@@ -239,6 +241,7 @@ static void cluster_look_due(struct wheel_timer *timer, void *arg)
 {
     struct cluster *c = arg;
     wheel_cancel(loop_wheel(c->loop), timer);
+    c->asked.digest_index = c->digest_index;
     replica_look(c->replica, &c->asked);
     loop_timer_after(c->loop, &c->look_overdue, CLUSTER_LOOK_MS);
 }
@@ -380,6 +383,7 @@ static int cluster_open_links(struct cluster *c, struct replica *replica)
                                      .view = &c->view};
     c->service = (struct link_context){.loop = c->loop,
                                        .replica = replica,
+                                       .links = &c->links,
                                        .files = &c->files,
                                        .forward = &c->forward,
                                        .group = &c->group,

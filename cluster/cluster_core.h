@@ -43,6 +43,7 @@ struct cluster {
     struct failover_driver standings;
     struct replica_group asked;  /* lent to replica_look() */
     struct replica_group group;  /* its last result */
+    uint64_t digest_index;       /* for the next one */
     uint64_t commit_index;       /* as of the last check */
     struct join_client *joining; /* NULL: no join in progress */
     struct formation formation;
@@ -70,7 +71,7 @@ void cluster_leave_step(struct cluster *c);
 /* For links_events; arg is the cluster. */
 enum link_server_verdict cluster_judge(uint64_t node_id, void *arg);
 enum link_server_verdict cluster_judge_compare(const Link__Hello *hello, void *arg);
-/* Puts this node's history into its next Hello. */
+/* Puts this node's history into its next Hello, and notes the nodes that have diverged. */
 void cluster_judge_state_history(struct cluster *c);
 /* Acts on another node's verdict on this one. rc: from links_events.changed. */
 void cluster_judge_refused(struct cluster *c, uint64_t peer, int rc);

@@ -26,7 +26,7 @@ struct node_health {
     struct node_health_config config;
     struct wheel_timer step;
     struct self_check check;
-    struct metric *impaired[IMPAIRMENTS], *releasing;
+    struct metric *impaired[IMPAIRMENTS], *releasing, *diverged;
 
     /* The probe's thread. */
     struct loop *probe;
@@ -79,6 +79,14 @@ static void health_announce(const struct node_health *h)
     h->config.changed(h->config.arg);
 }
 
+static bool health_has_diverged(const struct cluster_nodes *nodes)
+{
+    for (size_t i = 0; nodes && i < nodes->count; i++)
+        if (nodes->nodes[i].has_diverged || nodes->nodes[i].has_other_state)
+            return true;
+    return false;
+}
+
 static void health_step(struct wheel_timer *timer, void *arg)
 {
     struct node_health *h = arg;
@@ -94,6 +102,7 @@ static void health_step(struct wheel_timer *timer, void *arg)
                                                .is_serving = c->is_serving(c->arg),
                                                .leader_id = status.leader_id,
                                                .nodes = nodes});
+    metric_set(h->diverged, health_has_diverged(nodes));
     node_monitor_set_releasing(c->monitor, v->is_releasing);
     v->is_stalled = !node_monitor_is_live(c->monitor);
     v->is_replica_stalled = node_monitor_impairments(c->monitor, replica_loop(c->replica)) != 0;
@@ -118,6 +127,8 @@ int node_health_open(const struct node_health_config *config, struct node_health
     h->releasing =
         metric_gauge("node_releasing_clients",
                      "1 if the node cannot serve and sends its clients to other nodes.");
+    h->diverged =
+        metric_gauge("node_diverged", "1 if this node and another have different data.");
     const int rc = loop_new("disk-probe", 1, &h->probe);
     if (rc < 0)
         return rc;

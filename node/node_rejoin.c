@@ -6,6 +6,7 @@
 #include <inttypes.h>
 #include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <systemd/sd-daemon.h>
 #include <unistd.h>
 
@@ -24,7 +25,10 @@
 #include "node/node_cluster.h"
 #include "node/node_dir.h"
 #include "node/node_identity.h"
+#include "node/node_recovery.h"
 #include "node/presence_node.h"
+#include "replication/former_log.h"
+#include "replication/replica.h"
 
 enum { NODE_REJOIN_FAILURES_MAX = 3 }; /* logs lost in a row: the disk is at fault */
 
@@ -209,12 +213,35 @@ int node_rejoin_run(const struct node_config *config, const char *version)
                             : PRESENCE_NODE_EXIT_CANNOT_START;
 }
 
+int node_rejoin_confirm(const struct node_config *config)
+{
+    CLEANUP(strbuf_done) struct strbuf dir = {0}, reason = {0}, why = {0};
+    uint64_t id = 0;
+    int rc = node_recovery_begin(config, &id, &why);
+    node_rejoin_path(&dir, config->data_dir, id);
+    if (rc == 0)
+        rc = node_file_read(dir.data, "reason", &reason, &why);
+    if (rc == 0)
+        strbuf_add_text(&why, "this node is not waiting to join again");
+    if (rc != 1 || node_file_write(dir.data, JOIN_CLIENT_CONFIRMED, SPAN(""), &why) < 0) {
+        (void)fprintf(stderr, "presenced: %s\n", why.data);
+        return PRESENCE_NODE_EXIT_CANNOT_START;
+    }
+    (void)printf("This node may take the place of %s. Start it, unless it is running.\n",
+                 config->name);
+    return PRESENCE_NODE_EXIT_STOPPED;
+}
+
 /* ---- The old files ----------------------------------------------------------------------- */
 
-static void node_rejoin_keep(const char *dir)
+#define NODE_REJOIN_DAMAGED  "another node's state was damaged"
+#define NODE_REJOIN_UNSHARED "they may have changes that the cluster lacks"
+
+/* `check disk` shows the reason. */
+static void node_rejoin_keep(const char *dir, const char *reason)
 {
     CLEANUP(strbuf_done) struct strbuf why = {0};
-    int rc = node_file_write(dir, "keep", SPAN("a member reported a damaged state\n"), &why);
+    int rc = node_file_write(dir, "keep", span_text(reason), &why);
     if (rc < 0)
         log_error("node: cannot mark the old files as kept", LOG_STR("path", dir), LOG_RC(rc));
 }
@@ -231,7 +258,7 @@ void node_rejoin_look(struct node_rejoin *r, const char *data_dir, enum cluster_
                 LOG_STR("path", dir),
                 LOG_STR("hint", "it may be the only intact copy: try it before a salvage"));
             *strrchr(dir, '/') = '\0';
-            node_rejoin_keep(dir);
+            node_rejoin_keep(dir, NODE_REJOIN_DAMAGED);
             (void)snprintf(r->hint, sizeof(r->hint),
                            "its old state in data_dir%.32s/statedb may be intact; before a "
                            "salvage, see \"The last copy\" in the manual's damage.md",
@@ -248,7 +275,22 @@ struct node_rejoin_cleanup {
     struct pool_job job;
     glob_t found;
     bool is_kept;
+    const char *node_name;
+    struct replica *replica;
 };
+
+/* NULL if the directory may be deleted. */
+static const char *node_rejoin_why_keep(const struct node_rejoin_cleanup *cleanup,
+                                        const char *dir)
+{
+    if (cleanup->is_kept)
+        return NODE_REJOIN_DAMAGED;
+    return former_log_is_needed(dir, strtoull(strrchr(dir, '-') + 1, NULL, 16),
+                                cleanup->node_name, replica_view(cleanup->replica),
+                                replica_applied(cleanup->replica))
+               ? NODE_REJOIN_UNSHARED
+               : NULL;
+}
 
 static void node_rejoin_delete(struct pool_job *job)
 {
@@ -258,18 +300,20 @@ static void node_rejoin_delete(struct pool_job *job)
         CLEANUP(strbuf_done) struct strbuf mark = {0}, reason = {0}, why = {0};
         const char *dir = cleanup->found.gl_pathv[i];
         const bool is_marked = node_file_read(dir, "keep", &mark, &why) != 0;
-        if (!is_marked && !cleanup->is_kept) {
+        const char *cause =
+            is_marked ? strbuf_span(&mark).ptr : node_rejoin_why_keep(cleanup, dir);
+        if (!cause) {
             const int rc = dir_tree_remove(dir);
             log_info("node: joined again, deleted the old files", LOG_STR("path", dir),
                      LOG_RC(rc));
             continue;
         }
         if (!is_marked)
-            node_rejoin_keep(dir);
+            node_rejoin_keep(dir, cause);
         strbuf_printf(&reason, "%s/cluster/reason", dir);
         (void)unlink(reason.data);
-        log_warn("node: the old files are kept, because another node's state was damaged",
-                 LOG_STR("path", dir), LOG_STR("hint", "delete them if no data was lost"));
+        log_warn("node: the old files are kept", LOG_STR("why", cause), LOG_STR("path", dir),
+                 LOG_STR("hint", "delete them if no data was lost"));
     }
 }
 
@@ -288,18 +332,22 @@ static void node_rejoin_deleted(struct message *done, void *owner)
 }
 
 void node_rejoin_finish(struct node_rejoin *r, const struct node_config *config,
-                        uint64_t node_id, struct pool *pool, struct loop *home)
+                        struct replica *replica, struct pool *pool, struct loop *home)
 {
+    struct replica_status status;
+    replica_status(replica, &status);
     struct node_rejoin_cleanup *cleanup = mem_zeroed(1, sizeof(*cleanup));
     cleanup->job = (struct pool_job){
         .done = {.deliver = node_rejoin_deleted, .discard = node_rejoin_discard},
         .work = node_rejoin_delete,
         .home = home};
     atomic_cell_set(&r->is_over, true);
+    cleanup->node_name = config->name;
+    cleanup->replica = replica;
     cleanup->is_kept = atomic_cell_get(&r->is_kept);
     CLEANUP(strbuf_done) struct strbuf own = {0};
     node_rejoin_list(config->data_dir, "former-*", &cleanup->found);
-    node_rejoin_path(&own, config->data_dir, node_id);
+    node_rejoin_path(&own, config->data_dir, status.node_id);
     /* With a directory for its present id, the node is about to restart. */
     if (cleanup->found.gl_pathc == 0 || access(own.data, F_OK) == 0 ||
         pool_submit(pool, &cleanup->job) < 0)

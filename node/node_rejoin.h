@@ -10,10 +10,10 @@
  *   4. raftdb, statedb  moved here from data_dir
  *   5. The credentials and then the id are copied to data_dir.
  *
- * The directory is deleted once the node has caught up. If a member has reported a damaged
- * state meanwhile, it may hold the only intact one: it gets the file cluster/keep, and loses
- * only cluster/reason. The spool and the uploads stay in place. All functions block on the
- * disk. */
+ * The directory is deleted once the node has caught up. It stays if its log has entries that
+ * the cluster lacks (former_log.h), or if a member has reported a damaged state meanwhile. It
+ * then gets the file cluster/keep, and loses only cluster/reason. The spool and the uploads
+ * stay in place. All functions block on the disk. */
 #pragma once
 
 #include <stdint.h>
@@ -24,6 +24,7 @@
 struct loop;
 struct node_config;
 struct pool;
+struct replica;
 
 /* What a running node knows about its old files. Zeroed is ready. */
 struct node_rejoin {
@@ -41,12 +42,15 @@ void node_rejoin_begin(const struct node_config *config, const char *why);
  * status after logging what to do. */
 int node_rejoin_run(const struct node_config *config, const char *version);
 
+/* `presenced --confirm-move`: lets step 2 succeed from any address. Returns the exit status. */
+int node_rejoin_confirm(const struct node_config *config);
+
 /* Takes note of the other nodes' damage, until the node has caught up. The cluster thread. */
 void node_rejoin_look(struct node_rejoin *r, const char *data_dir, enum cluster_damage damage);
 
 /* Deletes the old files unless they must stay, on the pool. */
 void node_rejoin_finish(struct node_rejoin *r, const struct node_config *config,
-                        uint64_t node_id, struct pool *pool, struct loop *home);
+                        struct replica *replica, struct pool *pool, struct loop *home);
 
 /* Undoes step 1, after a recovery has made this node's log the cluster's. */
 void node_rejoin_cancel(const struct node_config *config, uint64_t node_id);

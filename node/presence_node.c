@@ -113,7 +113,7 @@ static void node_try_serving(void *arg)
     node_notify(node);
     replica_status(node->replica, &status);
     if (status.is_ready && !node->was_ready)
-        node_rejoin_finish(&node->rejoin, node->config, status.node_id, node->pool, node->main);
+        node_rejoin_finish(&node->rejoin, node->config, node->replica, node->pool, node->main);
     node->was_ready |= status.is_ready;
     if (node_phase_of(node) != NODE_WAITING ||
         !(status.is_ready || node_may_serve_alone(node, &status)))

@@ -22,11 +22,20 @@
 #include "cluster/services/config/node_keys.h"
 #include "node/node_preflight.h"
 #include "node/node_recovery.h"
+#include "node/node_rejoin.h"
 #include "node/node_salvage.h"
 #include "node/presence_node.h"
 #include "replication/applying.h"
 
-enum main_verb { MAIN_RUN, MAIN_CHECK, MAIN_PRINT, MAIN_RECOVER, MAIN_SALVAGE, MAIN_VERIFY };
+enum main_verb {
+    MAIN_RUN,
+    MAIN_CHECK,
+    MAIN_PRINT,
+    MAIN_RECOVER,
+    MAIN_SALVAGE,
+    MAIN_VERIFY,
+    MAIN_MOVE
+};
 
 static const char usage[] =
     "usage: presenced --config FILE          run the node\n"
@@ -35,6 +44,8 @@ static const char usage[] =
     "       presenced --recover-lost-majority FILE [--before ENTRY] [--confirm DOMAIN]\n"
     "                                        continue alone after the quorum is lost\n"
     "       presenced --salvage FILE         keep the readable rows of a damaged last copy\n"
+    "       presenced --confirm-move FILE    let a node with an old log join from a new "
+    "address\n"
     "       presenced --verify-table TABLE   verify the checksums of one .sst file\n"
     "       presenced --version | --help\n\n"
     "exit status: 0 stopped, 1 cannot start (port, permission), 2 configuration,\n"
@@ -109,6 +120,8 @@ static int read_and_run(enum main_verb verb, const char *file, const char *confi
         return node_recovery_run(config, confirmed, before);
     if (verb == MAIN_SALVAGE)
         return node_salvage_run(config);
+    if (verb == MAIN_MOVE)
+        return node_rejoin_confirm(config);
     if (!node_preflight_files(config, &text)) {
         (void)fputs(text.data, stderr);
         return PRESENCE_NODE_EXIT_CONFIG;
@@ -134,12 +147,13 @@ int main(int argc, char **argv)
         {"recover-lost-majority", required_argument, NULL, 'R'},
         {"salvage", required_argument, NULL, 'S'},
         {"verify-table", required_argument, NULL, 'T'},
+        {"confirm-move", required_argument, NULL, 'M'},
         {"before", required_argument, NULL, 'B'},
         {"confirm", required_argument, NULL, 'C'},
         {"version", no_argument, NULL, 'V'},
         {"help", no_argument, NULL, 'h'},
         {NULL, 0, NULL, 0}};
-    static const char letters[] = "ctpRST"; /* in the order of enum main_verb */
+    static const char letters[] = "ctpRSTM"; /* in the order of enum main_verb */
     const char *file = NULL, *confirmed = NULL;
     enum main_verb verb = MAIN_RUN;
     uint64_t before = 0;
@@ -152,6 +166,7 @@ int main(int argc, char **argv)
         case 'R':
         case 'S':
         case 'T':
+        case 'M':
             verb = (enum main_verb)(strchr(letters, opt) - letters);
             file = optarg;
             break;

@@ -1,11 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "replication/commit_batch.h"
 
+#include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "replication/apply/applier.h"
 #include "replication/applying.h"
 #include "replication/log/raftdb.h"
 #include "replication/raft/command.h"
+#include "replication/raft/level.h"
+#include "replication/read/read_generations.h"
+#include "replication/read/read_node.h"
+#include "replication/state/keyspace.h"
 #include "replication/state/statedb.h"
 #include "replication/state/statedb_damage.h"
 
@@ -41,6 +46,26 @@ int commit_batch_read_back(uint64_t index, struct consensus_entry *ret_entry, vo
     return 0;
 }
 
+/* The first generation begins with the entry that completes the upgrade. */
+static int apply_generation(struct commit_batch *a, struct statedb_batch *batch, uint64_t index,
+                            const struct consensus_entry *e)
+{
+    CLEANUP(generations_done) struct generations list = {0};
+    CLEANUP(strbuf_done) struct strbuf key = {0}, value = {0};
+    const struct statedb_view *view = statedb_batch_view(batch);
+    const int rc = read_generations(view, &list);
+    if (rc < 0 || !(list.count > 0 ? generations_begins(&list, e)
+                                   : read_node_has_level(view, LEVEL_GENERATIONS)))
+        return rc;
+    a->has_first_generation |= list.count == 0;
+    generations_add(&list, index, e);
+    generations_format(&list, &value);
+    keyspace_cluster(&key, KEYSPACE_GROUP, KEYSPACE_CLUSTER_GENERATIONS);
+    statedb_put(batch, KEYSPACE_CLUSTER, strbuf_span(&key), strbuf_span(&value));
+    return 0;
+}
+
+/* Returns 1 if the command may have changed the command level, 0 or an error. */
 static int apply_command(struct commit_batch *a, struct statedb_batch *batch, uint64_t index,
                          const struct consensus_entry *e, struct proposal_queue *done)
 {
@@ -77,7 +102,7 @@ static int apply_command(struct commit_batch *a, struct statedb_batch *batch, ui
         proposal_set_result(p, &result);
         proposal_queue_push(done, p);
     }
-    return 0;
+    return command && applier_concerns_cluster(command);
 }
 
 void commit_batch_note(struct commit_batch *a, uint64_t index, struct span configuration)
@@ -91,7 +116,7 @@ int commit_batch_step(struct commit_batch *a, uint64_t apply_to, struct proposal
 {
     struct statedb_batch *batch = statedb_batch_begin(a->statedb);
     uint64_t index = a->applied;
-    uint64_t term = 0;
+    uint64_t term = statedb_get_applied(a->statedb)->term;
     bool has_change = false;
     int rc = 0;
     a->failed_index = 0;
@@ -106,7 +131,6 @@ int commit_batch_step(struct commit_batch *a, uint64_t apply_to, struct proposal
             rc = commit_batch_read_back(index, &e, a);
         if (rc < 0)
             break;
-        term = e.term;
         if (e.type == CONSENSUS_COMMAND) {
             rc = apply_command(a, batch, index, &e, done);
             arena_reset(&a->arena);
@@ -115,6 +139,9 @@ int commit_batch_step(struct commit_batch *a, uint64_t apply_to, struct proposal
             statedb_batch_configuration(batch, index);
             has_change = true;
         }
+        if (rc > 0 || (rc == 0 && (e.term != term || e.type == CONSENSUS_BARRIER)))
+            rc = apply_generation(a, batch, index, &e);
+        term = e.term;
         state_check_note(&a->check, index, statedb_batch_hash(batch));
     }
     if (rc < 0)

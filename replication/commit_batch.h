@@ -37,6 +37,7 @@ struct commit_batch {
     const char *failed_kind;     /* its applying_kind() */
     uint64_t stamp_us;           /* timestamp of the last entry */
     bool has_new_time;           /* the TimeRow may have changed; its reader clears this */
+    bool has_first_generation;   /* the state has got it; its reader clears this */
     struct strbuf configuration; /* of the last CHANGE applied */
     uint64_t configuration_index;
     struct arena arena;    /* command and result of one entry */

@@ -11,8 +11,15 @@ uint64_t pair_partner(const struct membership *members, uint64_t self)
     return m->id;
 }
 
-bool pair_has_diverged(const struct pair_history *history, const Store__PairTakeover *takeover)
+bool pair_has_diverged(const struct pair_history *history, const Store__PairTakeover *takeover,
+                       const struct generations *survivor, uint32_t digest)
 {
+    const enum generations_answer answer = generations_compare(
+        survivor, takeover->last_index, history->commit_index, history->generation);
+    if (answer != GENERATIONS_UNKNOWN) /* a node that commits alone diverges at any moment */
+        return answer == GENERATIONS_OTHER ||
+               (digest && history->digest && digest != history->digest) ||
+               (history->is_voter && history->partner == 0 && !history->is_waiting);
     return (history->is_voter && history->partner != takeover->survivor_id) ||
            history->index > takeover->last_index || history->term > takeover->last_term;
 }

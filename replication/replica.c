@@ -369,6 +369,8 @@ static void group_asked(struct message *self, void *owner)
 {
     struct replica_group *group = CONTAINER_OF(self, struct replica_group, message);
     replicator_look(((struct replica *)owner)->replicator, group);
+    group->digest =
+        replicator_history_digest(((struct replica *)owner)->replicator, group->digest_index);
     group->message.deliver = group_returned;
     loop_reply(group->home, &group->message);
 }

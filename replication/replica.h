@@ -182,11 +182,19 @@ struct replica_group {
     struct message message; /* owned by the replica until the callback */
     struct loop *home;
     void (*returned)(struct replica_group *group, void *owner); /* originating loop */
+    uint64_t digest_index; /* the entry whose digest the caller wants; 0: none */
+    uint32_t digest;
     uint64_t term, leader;
     bool is_leader;
     bool is_changing;  /* the leader accepts no membership change now */
     bool is_committed; /* the configuration with these members */
     struct pair_history history;
+    uint64_t state_index, state_hash; /* index 0: a witness */
+    size_t diverged_count;
+    struct replica_process {
+        uint64_t node_id, boot_id;
+    } diverged[MEMBERSHIP_MAX]; /* their logs have just proved to differ from this node's */
+    uint64_t boot_id;
     size_t member_count;
     struct replica_member members[MEMBERSHIP_MAX];
 };
@@ -211,9 +219,10 @@ struct replica_status {
     bool is_ready; /* this node is up and a leader exists, so proposals can commit */
     bool is_failed;
     bool is_needed; /* no quorum can exist without this node: it is one of at most two voters */
-    bool is_in_pair;      /* the cluster has two voters, or two members */
-    bool is_stuck;        /* Raft has a leader, but nothing commits: leader_id is 0 */
-    uint32_t impairments; /* IMPAIRMENT_BIT()s from replica_status_impair() */
+    bool is_in_pair; /* the cluster has two voters, or two members */
+    bool is_stuck;   /* Raft has a leader, but nothing commits: leader_id is 0 */
+    enum pair_wait pair_wait;
+    uint32_t impairments;             /* IMPAIRMENT_BIT()s from replica_status_impair() */
     struct impairment_verdict health; /* from replica_status_set_health() */
     uint64_t node_id, epoch, leader_id, term;
     uint64_t first_index, last_index; /* of the log */

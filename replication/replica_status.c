@@ -45,6 +45,7 @@ void replica_status(struct replica *r, struct replica_status *ret_status)
         .is_in_pair = atomic_cell_get(&s->is_in_pair),
         .is_needed = atomic_cell_get(&s->is_needed),
         .is_stuck = atomic_cell_get(&s->is_stuck),
+        .pair_wait = (enum pair_wait)atomic_cell_get(&s->pair_wait),
         .node_id = r->config.node_id,
         .epoch = atomic_cell_get(&s->epoch),
         .leader_id = atomic_cell_get(&s->leader_id),

@@ -79,6 +79,7 @@ static void share(struct replicator *r)
     atomic_cell_set(&s->is_needed, membership_is_voter(all, r->config->node_id) &&
                                        membership_voter_count(all) <= 2 && !r->pair.is_marked);
     atomic_cell_set(&s->is_in_pair, membership_voter_count(all) == 2 || all->count == 2);
+    atomic_cell_set(&s->pair_wait, replicator_pair_wait(r));
     atomic_cell_set(&s->epoch, r->own.epoch);
     atomic_cell_set(&s->leader_id, leader);
     atomic_cell_set(&s->term, consensus_term(r->consensus));
@@ -103,6 +104,7 @@ void replicator_carry_out(struct replicator *r, const struct consensus_update *u
             return;
         }
     }
+    replicator_history_update(r, u);
     replicator_log_append(r, u);
     if (u->must_install)
         replicator_install_log(r, u);
@@ -138,6 +140,10 @@ int replicator_step(struct replicator *r, const struct consensus_event *event)
 
 static void finish_run(struct replicator *r, struct proposal_queue *done)
 {
+    if (r->run.has_first_generation) {
+        replicator_history_load(r);
+        r->unwritten.is_flush_wanted = true; /* the next start must know it */
+    }
     if (done->head)
         replicator_submit_moved(r);
     replicator_answer_all(r, done, 0);
@@ -537,6 +543,7 @@ int replicator_new(const struct replica_config *config, const struct replicator_
     r->config = config;
     r->io = *io;
     r->boot_id = boot_id;
+    r->history.first_stamp = (boot_id >> 1) + io->now_ms(io->arg);
     r->pinned_index = config->is_log_retained ? 0 : UINT64_MAX;
     r->raftdb = raftdb;
     r->statedb = statedb;
@@ -572,6 +579,7 @@ void replicator_free(struct replicator *r)
     statedb_disk_close(r->install.base);
     checkpoint_free(r->install.about);
     commit_batch_done(&r->run);
+    generations_done(&r->history.generations);
     strbuf_done(&r->pair.held);
     strbuf_done(&r->wire);
     arena_done(&r->arena);

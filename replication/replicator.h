@@ -34,7 +34,7 @@ struct statedb;
 struct replicator_shared {
     struct atomic_cell is_leader, is_ready, is_failed, is_closing, is_needed, is_stuck,
         is_in_pair;
-    struct atomic_cell is_halted;
+    struct atomic_cell is_halted, pair_wait;
     struct atomic_cell epoch, leader_id, term, first_index, last_index, commit_index;
     struct atomic_cell check_index, check_hash, round_trip_ms, election_extra_ms;
     struct atomic_cell in_flight_count, in_flight_size, disk_free, disk_size;
@@ -94,6 +94,8 @@ void replicator_exclude(struct replicator *r, bool is_lost);
 
 /* Fills in this node's view of the Raft group. */
 void replicator_look(const struct replicator *r, struct replica_group *group);
+/* A digest of that log entry (history.h); 0 if the log does not have it. */
+uint32_t replicator_history_digest(const struct replicator *r, uint64_t index);
 /* Borrowed until the next call. */
 const struct membership *replicator_membership(const struct replicator *r);
 /* See consensus_is_caught_up(). */

@@ -2,6 +2,7 @@
 /* Starts the Raft core: from the log on disk, from the first entry of a new cluster, or after a
  * state restored from a backup. */
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "replication/log/raftdb.h"
 #include "replication/replicator_core.h"
@@ -9,6 +10,14 @@
 #include "replication/state/statedb.h"
 
 enum { IN_FLIGHT_ENTRIES_MAX = 8192 }; /* unacknowledged entries per follower */
+
+/* A machine that was set back with its memory has the same boot id, but not the same clock. */
+static uint64_t boot_draw(void *arg)
+{
+    const struct replicator *r =
+        CONTAINER_OF((struct commit_batch *)arg, struct replicator, run);
+    return (r->boot_id + r->run.applied) * 0x9e3779b97f4a7c15ULL + r->io.now_us(r->io.arg);
+}
 
 static int boot_start(struct replicator *r, struct strbuf *why)
 {
@@ -30,6 +39,8 @@ static int boot_start(struct replicator *r, struct strbuf *why)
                                               r->config->heartbeat_timeout_ms,
                                           .in_flight_max = IN_FLIGHT_ENTRIES_MAX,
                                           .read_entry = commit_batch_read_back,
+                                          .draw = boot_draw,
+                                          .holds_only_voter = true,
                                           .arg = &r->run};
     struct consensus_update update;
     rc = consensus_new(&core, &image.boot, r->io.now_ms(r->io.arg), &r->consensus, &update);
@@ -43,6 +54,7 @@ static int boot_start(struct replicator *r, struct strbuf *why)
         (struct positions_mark){.boot_id = r->boot_id,
                                 .term = image.boot.term,
                                 .index = image.boot.start_index + image.boot.entry_count - 1};
+    replicator_history_load(r);
     replicator_carry_out(r, &update);
     if (r->is_failed) {
         strbuf_add_text(why, "cannot write term and vote to the log database");

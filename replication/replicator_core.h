@@ -85,15 +85,26 @@ struct replicator_time {
     } end;
 };
 
+/* replicator_history.c */
+struct replicator_history {
+    struct generations generations; /* up to the end of the log */
+    uint64_t first_stamp;           /* of this process */
+    uint64_t digest_index;          /* 0: none is cached */
+    uint32_t digest;
+};
+
 /* replicator_pair.c */
 struct replicator_pair {
-    bool is_marked;                     /* the log database has RAFTDB_OFFERED */
-    bool is_offering;                   /* this process */
-    uint64_t stopping_boot_id;          /* the process whose offer this node has accepted */
-    uint64_t outdated;                  /* that member, until its next catch-up begins */
-    uint64_t change_index, change_term; /* this leader's unsynced configuration; 0: none */
-    uint64_t held_to;
-    struct strbuf held; /* the messages that wait for it, each after its be32 size */
+    bool is_marked;            /* the log database has RAFTDB_OFFERED */
+    bool is_offering;          /* this process */
+    uint64_t stopping_boot_id; /* the process whose offer this node has accepted */
+    uint64_t outdated;         /* that member, until its next catch-up begins */
+    bool is_behind;            /* its last verdict was HISTORY_BEHIND */
+    uint64_t ahead_index;      /* the log's end when the partner said that; or 0 */
+    uint64_t change_index;     /* its last configuration as a pair's leader or a sole voter */
+    /* The messages that wait for a sync, each after the be64 index and the be32 size. */
+    struct strbuf held;
+    uint64_t held_to, held_term;
 };
 
 struct raft_rpc_clock;
@@ -112,6 +123,7 @@ struct replicator {
     struct replicator_install install;
     struct replicator_repair repair;
     struct replicator_pair pair;
+    struct replicator_history history;
     struct replicator_unwritten unwritten;
 
     struct replicator_progress progress;
@@ -241,6 +253,8 @@ uint64_t replicator_time_stamp(struct replicator *r);
 
 void replicator_peer_received(struct replicator *r, uint64_t from, struct span message);
 void replicator_peer_read(struct replicator *r, struct read_index_read *read);
+/* Sends a formatted message with this node's position, which it adds only for the call. */
+void replicator_peer_send_wire(struct replicator *r, uint64_t to, struct strbuf *wire);
 void replicator_peer_send(struct replicator *r, const struct consensus_update *u);
 /* Requests read indexes, confirms the term if this node is the leader, and answers ready
  * reads. */
@@ -249,19 +263,44 @@ void replicator_peer_turn(struct replicator *r);
 uint64_t replicator_peer_wake_ms(const struct replicator *r);
 void replicator_peer_refuse_reads(struct replicator *r, int rc);
 
+/* ---- replicator_history.c: comparing logs (history.h) ------------------------------------ */
+
+/* Reads the generations from the state, and from the entries that are not applied. */
+void replicator_history_load(struct replicator *r);
+/* Call before an update's messages are sent. */
+void replicator_history_update(struct replicator *r, const struct consensus_update *u);
+/* Without digest and verdict. */
+struct history_report replicator_history_own(const struct replicator *r);
+/* member may be NULL. */
+struct history_report replicator_history_report(struct replicator *r,
+                                                const struct history_member *member);
+/* Takes a member's report. Its message may pass after HISTORY_AGREES, and after HISTORY_LAGS,
+ * which is about the member. HISTORY_SET_BACK is about this node. */
+enum history_verdict replicator_history_received(struct replicator *r,
+                                                 struct positions_member *member,
+                                                 const struct positions_report *p);
+
 /* ---- replicator_pair.c: handover and takeover (pair.h) ----------------------------------- */
 
 /* Call after the core has accepted an event, before its update is executed. */
 void replicator_pair_stepped(struct replicator *r, const struct consensus_event *event);
 void replicator_pair_turn(struct replicator *r);
-/* Sends a message that has log entries, or holds it back until a configuration is synced. */
-void replicator_pair_send(struct replicator *r, uint64_t to, struct span message);
+/* Takes a message with the entries up to `last`, and returns true, if it must wait for a sync.
+ */
+bool replicator_pair_hold(struct replicator *r, uint64_t to, uint64_t last,
+                          struct span message);
+/* Whether the cluster has two members, and only this one votes. */
+bool replicator_pair_is_only_voter(const struct replicator *r);
+enum pair_wait replicator_pair_wait(const struct replicator *r);
+/* Acts on the verdicts after a member's report. */
+void replicator_pair_compared(struct replicator *r, uint64_t member, enum history_verdict own,
+                              enum history_verdict theirs);
 /* A member's process offers its vote. */
 void replicator_pair_offered(struct replicator *r, uint64_t from, uint64_t boot_id);
 /* Whether the member has handed its vote to this node, and has not started again. */
 bool replicator_pair_is_stopping(const struct replicator *r, uint64_t member);
 /* Whether the message shows that the leader of a pair lacks entries that this node has
- * committed. That leader ran alone on an old copy of its data. */
+ * committed. That leader ran alone on an old copy of its data. For logs without generations. */
 bool replicator_pair_is_conflict(const struct replicator *r, const struct consensus_message *m);
 /* Whether a takeover has excluded that node. No message may pass either way: with a later
  * position of this node, it would count as diverged. */

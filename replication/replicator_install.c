@@ -143,6 +143,7 @@ static void install_exchange(struct replicator *r, bool is_log_kept)
     commit_batch_note(&r->run, about->configuration_index, install_configuration(about));
     const int rc = has_news ? replicator_step(r, &event) : 0;
     install_end(r, former);
+    replicator_history_load(r);
     if (rc < 0) {
         replicator_fail(r, ERR_CORRUPT, "the consensus core refused the snapshot it requested");
         return;

@@ -22,6 +22,16 @@ static uint64_t pair_other(const struct replicator *r)
     return members->count == 2 ? pair_partner(members, r->config->node_id) : 0;
 }
 
+/* The same, whatever their votes. */
+static uint64_t pair_other_member(const struct replicator *r)
+{
+    const struct membership *members = consensus_membership(r->consensus);
+    const uint64_t self = r->config->node_id;
+    return members->count == 2 && membership_find(members, self)
+               ? members->members[members->members[0].id == self].id
+               : 0;
+}
+
 /* Whether this node's store can be the only copy. */
 static bool pair_is_intact(const struct replicator *r)
 {
@@ -69,10 +79,9 @@ void replicator_pair_stepped(struct replicator *r, const struct consensus_event 
 {
     const bool is_change =
         event->type == CONSENSUS_MEMBER_SET || event->type == CONSENSUS_MEMBER_REMOVED;
-    if (is_change && consensus_membership(r->consensus)->count == 2) {
+    const struct membership *members = is_change ? consensus_membership(r->consensus) : NULL;
+    if (members && (members->count == 2 || membership_voter_count(members) == 1))
         r->pair.change_index = consensus_last(r->consensus);
-        r->pair.change_term = consensus_term(r->consensus);
-    }
     if (event->type == CONSENSUS_CATCH_UP && event->member == r->pair.outdated)
         r->pair.outdated = 0;
     /* A node that starts without a quorum applies nothing, but must know its partner's row. */
@@ -82,33 +91,106 @@ void replicator_pair_stepped(struct replicator *r, const struct consensus_event 
 
 /* The partner must not have a configuration that this node can lose in a crash. After a lost
  * demotion it would neither campaign nor vote for the shorter log. After a lost promotion it
- * would count as a voter, while this node commits alone. */
-void replicator_pair_send(struct replicator *r, uint64_t to, struct span message)
+ * would count as a voter, while this node commits alone. Nor may it have any entry that the
+ * only voter can lose, because a longer log tells that node that it was set back. */
+bool replicator_pair_hold(struct replicator *r, uint64_t to, uint64_t last, struct span message)
 {
     struct replicator_pair *p = &r->pair;
-    if (p->change_index == 0) {
-        r->io.send(to, message, r->io.arg);
-    } else if (p->held.size == 0 || (to == p->held_to && p->held.size < PAIR_HELD_SIZE_MAX)) {
+    const uint64_t needed =
+        replicator_pair_is_only_voter(r) ? last : MIN(last, p->change_index);
+    if (p->held.size == 0 && needed <= consensus_durable(r->consensus))
+        return false;
+    if (p->held.size == 0) {
         p->held_to = to;
+        p->held_term = consensus_term(r->consensus);
+    }
+    if (to == p->held_to && p->held.size < PAIR_HELD_SIZE_MAX) {
+        strbuf_add_u64be(&p->held, needed);
         strbuf_add_u32be(&p->held, (uint32_t)message.size);
         strbuf_add(&p->held, message);
     }
+    return true;
 }
 
 static void pair_release_held(struct replicator *r)
 {
     struct replicator_pair *p = &r->pair;
-    const bool is_current = p->change_term == consensus_term(r->consensus);
-    if (consensus_durable(r->consensus) < MIN(p->change_index, consensus_last(r->consensus)))
-        return;
-    struct cursor held = cursor_of(p->held.data, p->held.size);
-    while (is_current && cursor_left(&held) > 0) {
+    struct span rest = strbuf_span(&p->held);
+    if (p->held_term != consensus_term(r->consensus))
+        rest.size = 0;
+    while (rest.size > 0) {
+        struct cursor held = cursor_of(rest.ptr, rest.size);
+        const uint64_t high = cursor_u32be(&held);
+        if ((high << 32 | cursor_u32be(&held)) > consensus_durable(r->consensus))
+            break;
         const uint32_t size = cursor_u32be(&held);
-        r->io.send(p->held_to, span_of(cursor_take(&held, size), size), r->io.arg);
+        strbuf_clear(&r->wire);
+        strbuf_add(&r->wire, span_of(cursor_take(&held, size), size));
+        replicator_peer_send_wire(r, p->held_to, &r->wire);
+        rest = span_from(rest, rest.size - cursor_left(&held));
     }
-    strbuf_done(&p->held);
-    p->held = (struct strbuf){0};
-    p->change_index = 0;
+    memmove(p->held.data, rest.ptr, rest.size);
+    p->held.size = rest.size;
+}
+
+/* ---- The only voter's wait --------------------------------------------------------------- */
+
+bool replicator_pair_is_only_voter(const struct replicator *r)
+{
+    const struct membership *members = consensus_membership(r->consensus);
+    return members->count == 2 && membership_voter_count(members) == 1 &&
+           membership_is_voter(members, r->config->node_id);
+}
+
+enum pair_wait replicator_pair_wait(const struct replicator *r)
+{
+    if (r->pair.is_behind)
+        return PAIR_WAIT_BEHIND;
+    if (r->pair.ahead_index > 0 && r->pair.ahead_index == consensus_last(r->consensus))
+        return PAIR_WAIT_AHEAD;
+    return consensus_is_held(r->consensus) ? PAIR_WAIT_PARTNER : PAIR_WAIT_NONE;
+}
+
+static void pair_set_held(struct replicator *r, bool is_held)
+{
+    const struct consensus_event event = {.type = is_held ? CONSENSUS_HOLD : CONSENSUS_RELEASE,
+                                          .now_ms = r->io.now_ms(r->io.arg)};
+    if (is_held != consensus_is_held(r->consensus))
+        (void)replicator_step(r, &event);
+}
+
+/* Whether a start has applied all that it can. Until then the state may lack the generations.
+ */
+static bool pair_has_replayed(const struct replicator *r)
+{
+    return r->run.applied >= consensus_commit(r->consensus) || replicator_repair_is_halted(r);
+}
+
+void replicator_pair_compared(struct replicator *r, uint64_t member, enum history_verdict own,
+                              enum history_verdict theirs)
+{
+    const bool is_partner = member == pair_other_member(r);
+    if (own == HISTORY_BEHIND || is_partner)
+        r->pair.is_behind = own == HISTORY_BEHIND;
+    if (is_partner && theirs != HISTORY_NONE)
+        r->pair.ahead_index = theirs == HISTORY_BEHIND ? consensus_last(r->consensus) : 0;
+    if ((own == HISTORY_BEHIND || own == HISTORY_SET_BACK) && replicator_pair_is_only_voter(r))
+        pair_set_held(r, true);
+    else if (own == HISTORY_AGREES && is_partner && pair_has_replayed(r))
+        pair_set_held(r, false);
+}
+
+/* A partner that has never been up is still joining, and has had no vote to hand over. */
+static bool pair_must_wait(const struct replicator *r)
+{
+    READ_OWNED Store__NodeRow *row = NULL;
+    if (!replicator_pair_is_only_voter(r))
+        return false;
+    if (r->pair.is_behind || !pair_has_replayed(r))
+        return true;
+    return r->history.generations.count > 0 &&
+           read_node(statedb_view(r->statedb), pair_other_member(r), &row) == 1 &&
+           row->epoch > 0 && !row->is_removed;
 }
 
 /* ---- Handover ---------------------------------------------------------------------------- */
@@ -182,8 +264,10 @@ void replicator_pair_turn(struct replicator *r)
 {
     if (r->is_failed)
         return;
-    if (r->pair.change_index)
+    if (r->pair.held.size > 0)
         pair_release_held(r);
+    if (consensus_is_held(r->consensus) && !pair_must_wait(r))
+        pair_set_held(r, false);
     if (r->pair.is_marked && !r->pair.is_offering)
         pair_void_offer(r);
 }
@@ -195,11 +279,13 @@ static enum pair_takeover pair_check_takeover(struct replicator *r, struct pair_
     const struct membership *members = consensus_membership(r->consensus);
     const bool is_voter = membership_is_voter(members, r->config->node_id);
     READ_OWNED Store__NodeRow *self = NULL;
-    if (is_voter && membership_voter_count(members) == 1)
+    const bool is_only_voter = is_voter && membership_voter_count(members) == 1;
+    if (is_only_voter && !consensus_is_held(r->consensus))
         return PAIR_TAKEOVER_ALONE;
-    if (members->count != 2)
+    if (pair_other_member(r) == 0)
         return PAIR_TAKEOVER_NO_PAIR;
-    if (!is_voter || r->pair.is_marked)
+    if ((!is_voter || r->pair.is_marked) && !is_only_voter &&
+        replicator_pair_wait(r) != PAIR_WAIT_AHEAD)
         return PAIR_TAKEOVER_NO_VOTE;
     if (!pair_is_intact(r) || pair_read_tail(r, tail) < 0 ||
         read_node(statedb_view(r->statedb), r->config->node_id, &self) != 1)
@@ -228,7 +314,7 @@ enum pair_takeover replicator_pair_take_over(struct replicator *r)
     const struct consensus_entry entries[] = {{term, CONSENSUS_COMMAND, strbuf_span(&command)},
                                               {term, CONSENSUS_CHANGE, strbuf_span(&members)}};
     const struct consensus_message append = {.type = CONSENSUS_APPEND,
-                                             .from = pair_other(r),
+                                             .from = pair_other_member(r),
                                              .to = r->config->node_id,
                                              .term = term,
                                              .prev_log_index = takeover.last_index,
@@ -238,6 +324,7 @@ enum pair_takeover replicator_pair_take_over(struct replicator *r)
     const struct consensus_event event = {
         .type = CONSENSUS_FORCED, .now_ms = r->io.now_ms(r->io.arg), .message = &append};
     const int rc = replicator_step(r, &event);
+    r->pair.is_behind = false;
     replicator_ask_turn(r);
     return rc < 0 || r->is_failed ? PAIR_TAKEOVER_NO_STATE : PAIR_TAKEOVER_BEGUN;
 }

@@ -12,11 +12,10 @@ enum {
     PEER_POSITION_MS = 500, /* the longest time without a message to a member */
 };
 
-/* Sends the message in r->wire with the position for this member. */
-static void peer_send_wire(struct replicator *r, uint64_t to, bool has_entries)
+void replicator_peer_send_wire(struct replicator *r, uint64_t to, struct strbuf *wire)
 {
     const struct consensus *core = r->consensus;
-    const size_t size = r->wire.size;
+    const size_t size = wire->size;
     struct positions_member *member =
         positions_member(&r->positions, to, consensus_membership(core));
     const struct positions_report position = {
@@ -25,22 +24,30 @@ static void peer_send_wire(struct replicator *r, uint64_t to, bool has_entries)
                 .index = MIN(r->run.applied, consensus_durable(core))},
         .yours = member ? member->highest : (struct positions_mark){0},
         .acknowledged = MIN(consensus_match(core, to), consensus_commit(core)),
-        .offers_vote = r->pair.is_offering};
+        .offers_vote = r->pair.is_offering,
+        .history = replicator_history_report(r, member ? &member->history : NULL)};
     if (member)
         member->sent_ms = r->io.now_ms(r->io.arg);
-    raft_rpc_add_position(&position, &r->wire);
-    if (has_entries)
-        replicator_pair_send(r, to, strbuf_span(&r->wire));
-    else if (!replicator_pair_is_excluded(r, to))
-        r->io.send(to, strbuf_span(&r->wire), r->io.arg);
-    r->wire.size = size;
+    raft_rpc_add_position(&position, wire);
+    if (!replicator_pair_is_excluded(r, to))
+        r->io.send(to, strbuf_span(wire), r->io.arg);
+    wire->size = size;
+}
+
+/* Sends r->wire, which has this message or one of another kind. */
+static void peer_send_formatted(struct replicator *r, uint64_t to,
+                                const struct consensus_message *m)
+{
+    if (m->entry_count == 0 ||
+        !replicator_pair_hold(r, to, m->prev_log_index + m->entry_count, strbuf_span(&r->wire)))
+        replicator_peer_send_wire(r, to, &r->wire);
 }
 
 static void peer_send(struct replicator *r, uint64_t to, const struct raft_rpc *m)
 {
     strbuf_clear(&r->wire);
     raft_rpc_format(m, &r->wire);
-    peer_send_wire(r, to, m->kind == RAFT_RPC_CONSENSUS && m->consensus.entry_count > 0);
+    peer_send_formatted(r, to, &m->consensus);
 }
 
 static void peer_send_position(struct replicator *r, uint64_t to)
@@ -79,7 +86,7 @@ void replicator_peer_send(struct replicator *r, const struct consensus_update *u
     for (size_t i = 0; i < u->message_count; i++) {
         const struct consensus_message *m = &u->messages[i];
         if (former && peer_is_same(former, m)) {
-            peer_send_wire(r, m->to, m->entry_count > 0);
+            peer_send_formatted(r, m->to, m);
             continue;
         }
         const struct raft_rpc message = {
@@ -212,9 +219,15 @@ uint64_t replicator_peer_wake_ms(const struct replicator *r)
 
 /* ---- Incoming messages ------------------------------------------------------------------- */
 
-static void peer_consensus(struct replicator *r, uint64_t from, struct consensus_message *m)
+static void peer_consensus(struct replicator *r, uint64_t from, struct consensus_message *m,
+                           const struct history_report *theirs)
 {
-    if (replicator_pair_is_conflict(r, m)) {
+    /* Raft paper, 5.4: a leader has every committed entry, unless its voters were set back. */
+    if (theirs->verdict == HISTORY_LAGS && m->term >= consensus_term(r->consensus) &&
+        (m->type == CONSENSUS_APPEND || m->type == CONSENSUS_INSTALL))
+        return;
+    if ((!theirs->commit_generation || r->history.generations.count == 0) &&
+        replicator_pair_is_conflict(r, m)) {
         replicator_fail(r, ERR_CORRUPT,
                         "this node and its partner have diverged: the partner has run alone on "
                         "an old copy of its data_dir; save this node's data_dir before you "
@@ -233,29 +246,48 @@ static void peer_consensus(struct replicator *r, uint64_t from, struct consensus
     (void)replicator_step(r, &event); /* an invalid message is dropped */
 }
 
-/* Returns false if this node or the sender was set back. */
-static bool peer_compare_positions(struct replicator *r, uint64_t from,
-                                   const struct positions_report *position)
+static void peer_fail_set_back(struct replicator *r, const struct positions_report *position)
 {
-    if (positions_is_behind(&r->positions, position, consensus_term(r->consensus),
-                            consensus_last(r->consensus))) {
-        CLEANUP(strbuf_done) struct strbuf why = {0};
-        strbuf_printf(&why,
-                      "the log was set back: this node started with term %" PRIu64
-                      " and entry %" PRIu64 ", but another has seen it at term %" PRIu64
-                      " and entry %" PRIu64,
-                      r->positions.start.term, r->positions.start.index, position->yours.term,
-                      MAX(position->yours.index, position->acknowledged));
-        raftdb_note_lost(r->raftdb);
-        replicator_fail(r, ERR_CORRUPT, why.data);
-        return false;
-    }
+    CLEANUP(strbuf_done) struct strbuf why = {0};
+    strbuf_printf(&why,
+                  "the log was set back: this node started with term %" PRIu64
+                  " and entry %" PRIu64 ", but another has seen it at term %" PRIu64
+                  " and entry %" PRIu64,
+                  r->positions.start.term, r->positions.start.index, position->yours.term,
+                  MAX(position->yours.index, position->acknowledged));
+    raftdb_note_lost(r->raftdb);
+    replicator_fail(r, ERR_CORRUPT, why.data);
+}
+
+/* Returns whether the message may pass. If not, the sender may need this node's position. */
+static bool peer_compare_positions(struct replicator *r, uint64_t from,
+                                   const struct raft_rpc *m)
+{
+    const struct positions_report *position = &m->position;
     struct positions_member *member =
         positions_member(&r->positions, from, consensus_membership(r->consensus));
-    if (!member || positions_take(&r->positions, member, position))
+    if (!position->start.boot_id)
+        return !member || member->history.diverged_ms == 0;
+    const bool is_first =
+        member && member->history.boot_id != position->start.boot_id && position->history.stamp;
+    enum history_verdict verdict = HISTORY_AGREES;
+    if (member && position->history.stamp)
+        verdict = replicator_history_received(r, member, position);
+    else if (positions_is_behind(&r->positions, position, consensus_term(r->consensus),
+                                 consensus_last(r->consensus)))
+        verdict = HISTORY_SET_BACK;
+    if (verdict == HISTORY_SET_BACK) {
+        peer_fail_set_back(r, position);
+        return false;
+    }
+    if (!member || ((verdict == HISTORY_AGREES || verdict == HISTORY_LAGS) &&
+                    positions_take(&r->positions, member, position)))
         return true;
-    if (member->sent_ms != r->io.now_ms(r->io.arg))
+    /* Two nodes that refuse each other must not answer each other's answers. */
+    const bool is_urgent = m->kind != RAFT_RPC_POSITION || is_first;
+    if (r->io.now_ms(r->io.arg) - member->sent_ms >= (is_urgent ? 1 : PEER_POSITION_MS / 4))
         peer_send_position(r, from);
+    replicator_ask_turn(r);
     return false;
 }
 
@@ -266,13 +298,13 @@ void replicator_peer_received(struct replicator *r, uint64_t from, struct span m
     if (r->is_failed || raft_rpc_parse(message, &r->arena, &m) < 0 ||
         m.group != r->config->group || replicator_pair_is_excluded(r, from))
         return;
-    if (m.position.start.boot_id && !peer_compare_positions(r, from, &m.position))
+    if (!peer_compare_positions(r, from, &m))
         return;
     switch (m.kind) {
     case RAFT_RPC_POSITION:
         break;
     case RAFT_RPC_CONSENSUS:
-        peer_consensus(r, from, &m.consensus);
+        peer_consensus(r, from, &m.consensus, &m.position.history);
         break;
     case RAFT_RPC_PROPOSE:
         replicator_submit_take(r, from, m.entries, m.entry_count);

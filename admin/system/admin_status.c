@@ -65,7 +65,9 @@ static bool report_blocked_rejoin(const struct admin_hooks *hooks,
 static void report_no_leader(const struct replica_status *status, struct cluster_report *report)
 {
     const char *text = status->is_stuck ? "the leader cannot commit: changes are refused"
-                                        : "no leader: changes are refused";
+                       : status->pair_wait == PAIR_WAIT_BEHIND
+                           ? "it was set back to an old copy: changes are refused"
+                           : "no leader: changes are refused";
     report_trouble(report, text, "wait a moment; presencectl check shows what is missing");
     if (report->spooled_count > 0)
         (void)snprintf(report->trouble, sizeof(report->trouble),
@@ -160,6 +162,7 @@ static void status_fill_self(const struct services_context *services,
     report->leader_id = status->leader_id;
     report->epoch = status->epoch;
     report->is_ready = status->is_ready;
+    report->pair_wait = status->pair_wait;
     report->store_size = status->store_size;
     report->disk_free = status->disk_free;
     report->disk_size = status->disk_size;

@@ -74,6 +74,8 @@ void admin_takeover_handle(struct rpc_call *call, const Admin__TakeOverNodeReque
 {
     const struct cluster_node *partner = NULL;
     struct admin_status_nodes all;
+    struct replica_status status;
+    replica_status(services_context_of(call)->replica, &status);
     admin_status_collect(call, &all);
     for (size_t i = 0; i < all.count; i++)
         if (strcmp(all.nodes[i].name, request->name) == 0)
@@ -87,11 +89,12 @@ void admin_takeover_handle(struct rpc_call *call, const Admin__TakeOverNodeReque
     } else if (partner->is_self) {
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "name the node that is off",
                       "%s is this node", partner->name);
-    } else if (partner->is_up && partner->silent_ms <= OBSERVED_STATE_SILENT_MS) {
+    } else if (partner->is_up && partner->silent_ms <= OBSERVED_STATE_SILENT_MS &&
+               status.pair_wait != PAIR_WAIT_AHEAD) {
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,
                       "only a node of a pair can take over, and its partner must be off",
                       "%s is running", partner->name);
-    } else if (partner->is_awaited) {
+    } else if (partner->is_awaited && status.pair_wait != PAIR_WAIT_AHEAD) {
         rpc_call_fail(call, RPC_STATUS_UNAVAILABLE, "try again in a moment",
                       "this node has just started, and still looks for %s", partner->name);
     } else {

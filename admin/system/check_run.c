@@ -2,6 +2,7 @@
 #include "admin/system/check_run.h"
 
 #include <assert.h>
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/magic.h>
@@ -33,6 +34,7 @@
 #include "base/util/mem.h"
 #include "base/util/strbuf.h"
 #include "cluster/cluster.h"
+#include "cluster/pki/node_file.h"
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/config/node_keys.h"
 #include "cluster/services/core/check_report.h"
@@ -207,6 +209,27 @@ static void check_disk_waiting(struct check_report *c)
             size.summary, size.summary[0] ? ", and " : "", removals);
 }
 
+/* The databases that a node has kept when it joined again (node/node_rejoin.h). */
+static void check_disk_former(struct check_report *c)
+{
+    const char *directory = c->services->node->data_dir;
+    DIR *all = opendir(directory);
+    for (const struct dirent *e; all && (e = readdir(all));) {
+        CLEANUP(strbuf_done) struct strbuf path = {0}, reason = {0}, why = {0};
+        strbuf_printf(&path, "%s/%s", directory, e->d_name);
+        if (span_has_prefix(span_text(e->d_name), SPAN("former-")) &&
+            node_file_read(path.data, "keep", &reason, &why) == 1)
+            check_report_add(
+                c, "disk.former", WARN,
+                "delete them, unless a node was set back or data is missing; see "
+                "\"Kept files\" in the manual's pair.md",
+                "old databases are kept in %s: %.*s", path.data,
+                SPAN_ARG(span_of(reason.data, strcspn(strbuf_span(&reason).ptr, "\n"))));
+    }
+    if (all)
+        (void)closedir(all);
+}
+
 static void check_disk(struct check_report *c)
 {
     const char *directory = c->services->node->data_dir;
@@ -230,6 +253,7 @@ static void check_disk(struct check_report *c)
                          "a synced write to %s does not complete", directory);
         return;
     }
+    check_disk_former(c);
     int64_t took_ms = synced_write_ms(directory);
     /* One write can be slow on a good disk, for example behind a compaction. */
     for (int64_t spent_ms = took_ms; took_ms > FSYNC_SLOW_MS && spent_ms < FSYNC_RETRY_MS;
@@ -277,6 +301,11 @@ static void check_quorum(struct check_report *c)
     if (!run->domain || voters == 0)
         return;
     const size_t needed = voters / 2 + 1;
+    if (up >= needed && run->health.is_quorum_lost) { /* a pair waits */
+        check_report_add(c, "raft.quorum", FAIL, run->health.worst.hint, "%s",
+                         run->health.worst.text);
+        return;
+    }
     check_report_add(c, "raft.quorum",
                      up < needed                  ? FAIL
                      : up == needed && voters > 2 ? WARN
@@ -350,9 +379,10 @@ static void check_others(struct check_report *c)
         const struct cluster_health_node *health = &run->health.nodes[i];
         if (health->state == CLUSTER_HEALTH_OK)
             healthy++;
-        else if (!node->is_self)
+        else if (!node->is_self || node->has_diverged)
             check_report_add(c, "node.others",
-                             health->state == CLUSTER_HEALTH_DOWN ? FAIL : WARN,
+                             health->state == CLUSTER_HEALTH_DOWN || node->has_diverged ? FAIL
+                                                                                        : WARN,
                              health->why.hint, "%s: %s", node->name, health->why.text);
         if (node->report.version[0] && strcmp(node->report.version, c->services->version) != 0)
             version = node->report.version;

@@ -70,18 +70,27 @@ static void judge_declared(const struct cluster_node *node, struct cluster_healt
     word_set(ret->why.hint, "%s", report->trouble[0] ? report->hint : "wait a moment");
 }
 
-/* After a takeover by this node or by that one. */
+static bool judge_has_diverged(const struct cluster_node *node)
+{
+    return node->has_diverged || (node->has_other_state && observed_state_answers(node));
+}
+
+static void judge_diverged(const struct cluster_node *node, struct cluster_health_node *ret)
+{
+    ret->state = node->is_self ? CLUSTER_HEALTH_DEGRADED : CLUSTER_HEALTH_DOWN;
+    word_set(ret->why.text, "it and %s have diverged, and %s",
+             node->is_self ? "a node that it does not know" : "this node",
+             node->has_diverged ? "both keep their data"
+                                : "their states have different hashes");
+    word_set(ret->why.hint,
+             "choose the node to keep, back up the other, and follow \"Diverged nodes\" in the "
+             "manual's pair.md");
+}
+
+/* After a takeover by this node. */
 static void judge_taken_over(const struct cluster_node *node, struct cluster_health_node *ret)
 {
     ret->state = CLUSTER_HEALTH_DOWN;
-    if (node->has_diverged) {
-        word_set(ret->why.text,
-                 "it and this node have diverged since a takeover, and both keep their data");
-        word_set(ret->why.hint,
-                 "send all clients to one node that has taken over; stop the other, move its "
-                 "data_dir away, and join it under the same name");
-        return;
-    }
     word_set(ret->why.text, "its partner has taken over");
     word_set(
         ret->why.hint,
@@ -165,14 +174,36 @@ static void judge_votes(const struct cluster_node *nodes, size_t count,
     }
 }
 
+/* The only voter waits for its partner, or one of the two was set back. */
+static void judge_wait(const struct cluster_node *self, const struct cluster_node *partner,
+                       struct cluster_health_word *ret)
+{
+    const bool is_ahead = self->report.pair_wait == PAIR_WAIT_AHEAD;
+    const char *old = is_ahead ? partner->name : self->name;
+    const char *newer = is_ahead ? self->name : partner->name;
+    if (self->report.pair_wait == PAIR_WAIT_PARTNER) {
+        word_set(ret->text,
+                 "no quorum: %s has the only vote, but refuses changes until it knows that %s "
+                 "has no newer data",
+                 self->name, partner->name);
+        word_set(ret->hint, "start %s; if it stays off: presencectl node takeover %s",
+                 partner->name, partner->name);
+        return;
+    }
+    word_set(ret->text, "no quorum: %s was set back to an old copy, and %s has newer data", old,
+             newer);
+    word_set(ret->hint, "on %s, run: presencectl node takeover %s", newer, old);
+}
+
 /* A pair without a quorum has remedies of its own. Returns false if none applies. */
 static bool judge_partner(const struct cluster_node nodes[2], struct cluster_health *h)
 {
     const size_t at = nodes[0].is_self;
     const struct cluster_node *partner = &nodes[at], *self = &nodes[1 - at];
-    if (partner->has_diverged) {
-        word_set(h->worst.text, "no quorum: %s: %.300s", partner->name, h->nodes[at].why.text);
-        word_set(h->worst.hint, "%s", h->nodes[at].why.hint);
+    if (self->report.pair_wait != PAIR_WAIT_NONE) {
+        judge_wait(self, partner, &h->worst);
+        h->nodes[at].can_take_over = self->report.pair_wait != PAIR_WAIT_BEHIND;
+        word_set(h->nodes[at].why.hint, "%s", h->worst.hint);
         return true;
     }
     if (self->is_witness || observed_state_answers(partner) || judge_is_impaired(partner))
@@ -185,7 +216,7 @@ static bool judge_partner(const struct cluster_node nodes[2], struct cluster_hea
                  partner->name, partner->name);
     else
         word_set(h->worst.hint,
-                 "start %s, which has the only vote and the newest "
+                 "start %s, which has the only vote and may have newer "
                  "data; " SERVICES_PROPOSE_RECOVERY_HINT,
                  partner->name);
     word_set(h->nodes[at].why.hint, "%s", h->worst.hint);
@@ -215,7 +246,8 @@ static void judge_no_leader(const struct cluster_node *nodes, size_t count,
         return;
     word_set(h->worst.hint,
              "restart: %s; " SERVICES_PROPOSE_RECOVERY_HINT
-             ". Do the same if they log \"waiting to join again\", then run node join on them",
+             ". If they log \"waiting to join again\", do that on a full node, even a waiting "
+             "one, then run node join on the others",
              names);
     for (size_t i = 0; i < count; i++) /* node remove needs a quorum */
         if (!observed_state_answers(&nodes[i]) && !judge_is_impaired(&nodes[i]))
@@ -279,6 +311,20 @@ static void judge_worst(const struct cluster_node *nodes, size_t count,
         word_set(h->worst.text, "%s%s: %.300s", nodes[worst].name,
                  node->state == CLUSTER_HEALTH_DOWN ? " is down" : "", node->why.text);
     word_set(h->worst.hint, "%s", node->why.hint);
+}
+
+/* A divergence outranks the lost quorum or the missing node that follows from it. */
+static void judge_divergence(const struct cluster_node *nodes, size_t count,
+                             struct cluster_health *h)
+{
+    for (size_t i = 0; i < count; i++)
+        if (judge_has_diverged(&nodes[i])) {
+            judge_diverged(&nodes[i], &h->nodes[i]);
+            h->is_degraded = true;
+            word_set(h->worst.text, "%s%s: %.300s", h->is_quorum_lost ? "no quorum: " : "",
+                     nodes[i].name, h->nodes[i].why.text);
+            word_set(h->worst.hint, "%s", h->nodes[i].why.hint);
+        }
 }
 
 /* A replaced node joins under a new ID, so it is no longer in its group. */
@@ -394,7 +440,7 @@ void cluster_health_judge(const struct cluster_node *nodes, size_t count, bool h
         if (nodes[i].silent_ms > CLUSTER_HEALTH_SILENT_MS && nodes[i].silent_ms != UINT64_MAX &&
             commit > applied)
             ret_health->nodes[i].trails_by = commit - applied;
-        if (nodes[i].is_replaceable || nodes[i].has_diverged)
+        if (nodes[i].is_replaceable)
             judge_taken_over(&nodes[i], &ret_health->nodes[i]);
         else
             judge_node(&nodes[i], up_ms, &ret_health->nodes[i]);
@@ -413,6 +459,7 @@ void cluster_health_judge(const struct cluster_node *nodes, size_t count, bool h
         judge_cause(nodes, count, ret_health);
     else
         judge_worst(nodes, count, ret_health);
+    judge_divergence(nodes, count, ret_health);
     judge_build(nodes, count, ret_health);
     judge_spools(nodes, count, ret_health);
     judge_restart(nodes, count, ret_health);

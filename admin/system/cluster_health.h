@@ -39,7 +39,7 @@ struct cluster_health_word {
 struct cluster_health_node {
     enum cluster_health_state state;
     uint64_t trails_by; /* committed entries that it has not applied */
-    bool can_take_over; /* it is the silent one of a pair's two voters */
+    bool can_take_over; /* this node may take over from it, and has no quorum otherwise */
     struct cluster_health_word why;
 };
 

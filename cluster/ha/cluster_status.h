@@ -7,6 +7,7 @@
 #include "cluster/ha/liveness.h"
 #include "cluster/link/cluster_types.h"
 #include "replication/impairment.h"
+#include "replication/pair.h"
 
 /* The snapshot that a node is receiving. */
 struct cluster_snapshot {
@@ -39,6 +40,8 @@ struct cluster_report {
     uint64_t reached[CLUSTER_NODES_MAX]; /* ids of the nodes that it has a link to */
     size_t reached_count;
     uint64_t check_index, check_hash; /* replication/state/state_check.h */
+    uint64_t state_index, state_hash; /* the same, after the last applied entry */
+    enum pair_wait pair_wait;         /* not sent to other nodes */
     uint64_t authority_index;         /* cert_renewal.h */
     uint64_t stall_ms;                /* longest stall of a critical thread */
     uint64_t gone[LIVENESS_GONE_MAX]; /* nodes that it considers dead */
@@ -65,13 +68,14 @@ struct cluster_node {
     char group[CLUSTER_GROUP_SIZE];
     char site[CLUSTER_SITE_SIZE]; /* "": none */
     bool is_witness, is_self;
-    bool is_removed;           /* removed from the table, but still in the Raft group */
-    bool is_replaceable;       /* its partner has taken over, so it must join again */
-    bool has_diverged;         /* it and this node have different data since a takeover */
-    bool is_member, is_voter;  /* of the Raft group, as this node knows it */
-    bool is_up;                /* is this node, or our link to it is up */
-    bool is_awaited;           /* not heard from yet, because this node has just started */
-    bool is_down;              /* in the log: its users are served elsewhere */
+    bool is_removed;          /* removed from the table, but still in the Raft group */
+    bool is_replaceable;      /* its partner has taken over, so it must join again */
+    bool has_diverged;        /* from this node; of this node: from one that it does not know */
+    bool has_other_state;     /* its state hash differs from this node's */
+    bool is_member, is_voter; /* of the Raft group, as this node knows it */
+    bool is_up;               /* is this node, or our link to it is up */
+    bool is_awaited;          /* not heard from yet, because this node has just started */
+    bool is_down;             /* in the log: its users are served elsewhere */
     enum failover_state state; /* as decided by the leader, with the reason */
     enum failover_reason state_reason;
     enum failover_state logged_state; /* without a quorum: the one that `state` replaces */

@@ -24,6 +24,7 @@ void health_report_fill(const struct replica_status *status, const char *version
                                           .disk_size = status->disk_size,
                                           .check_index = status->check_index,
                                           .check_hash = status->check_hash,
+                                          .pair_wait = status->pair_wait,
                                           .impairment = status->health.reason,
                                           .is_releasing = status->health.is_releasing};
     (void)snprintf(ret_report->version, sizeof(ret_report->version), "%.63s", version);
@@ -59,6 +60,8 @@ void health_report_pack(const struct cluster_report *report, uint64_t now_us,
     wire.now_us = now_us;
     wire.check_index = report->check_index;
     wire.check_hash = report->check_hash;
+    wire.state_index = report->state_index;
+    wire.state_hash = report->state_hash;
     wire.reached = UNCONST(report->reached);
     wire.n_reached = report->reached_count;
     wire.stalled_ms = report->stall_ms;
@@ -104,6 +107,8 @@ int health_report_unpack(struct span message, struct cluster_report *ret_report,
                                           .spooled_count = wire->spooled,
                                           .check_index = wire->check_index,
                                           .check_hash = wire->check_hash,
+                                          .state_index = wire->state_index,
+                                          .state_hash = wire->state_hash,
                                           .authority_index = wire->authority_index,
                                           .stall_ms = wire->stalled_ms,
                                           .is_leaving = wire->is_leaving,

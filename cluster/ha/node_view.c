@@ -148,17 +148,37 @@ bool node_view_link(struct node_view *v, uint64_t id, bool is_up, const char *wh
     const bool is_news =
         seen->is_up != is_up || strncmp(seen->why, why, sizeof(seen->why) - 1) != 0;
     seen->is_up = is_up;
-    seen->has_diverged &= !is_up;
+    seen->has_diverged &= !is_up || seen->diverged_boot_id != 0;
     (void)snprintf(seen->why, sizeof(seen->why), "%s", is_up ? "" : why);
     return is_news;
 }
 
-bool node_view_diverged(struct node_view *v, uint64_t id)
+bool node_view_diverged(struct node_view *v, uint64_t id, uint64_t boot_id, uint64_t now_ms)
 {
     struct node_view_sighting *seen = node_view_see(v, id);
     const bool is_news = !seen->has_diverged;
     seen->has_diverged = true;
+    seen->diverged_boot_id = boot_id ? boot_id : seen->diverged_boot_id;
+    seen->diverged_ms = now_ms;
     return is_news;
+}
+
+void node_view_forget_diverged(struct node_view *v, uint64_t id)
+{
+    struct node_view_sighting *seen = node_view_see(v, id);
+    seen->has_diverged = false;
+    seen->diverged_boot_id = 0;
+}
+
+/* An idle cluster is compared at its last entry, and a busy one at its last state check. */
+static void node_view_compare_states(struct node_view_sighting *seen,
+                                     const struct cluster_report *own)
+{
+    const struct cluster_report *theirs = &seen->report;
+    if (own->state_index > 0 && own->state_index == theirs->state_index)
+        seen->has_other_state = own->state_hash != theirs->state_hash;
+    else if (own->check_index > 0 && own->check_index == theirs->check_index)
+        seen->has_other_state = own->check_hash != theirs->check_hash;
 }
 
 void node_view_report(struct node_view *v, uint64_t id, const struct cluster_report *report,
@@ -168,6 +188,9 @@ void node_view_report(struct node_view *v, uint64_t id, const struct cluster_rep
     seen->report = *report;
     seen->clock_ahead_ms = clock_ahead_ms;
     seen->heard_ms = now_ms;
+    const struct node_view_sighting *own = node_view_sighting(v, v->self);
+    if (own)
+        node_view_compare_states(seen, &own->report);
 }
 
 uint64_t node_view_authority_index(const struct node_view *v)
@@ -292,6 +315,16 @@ static void node_view_release(struct shared_ref_value *value)
     free(CONTAINER_OF(value, struct cluster_nodes, value));
 }
 
+/* A node that was set back may have no row for the node from which it has diverged. */
+static bool node_view_has_stranger(const struct node_view *v, uint64_t now_ms)
+{
+    for (size_t i = 0; i < v->sighting_count; i++)
+        if (v->sightings[i].has_diverged && !node_view_find(v, v->sightings[i].id) &&
+            now_ms - v->sightings[i].diverged_ms < LINK_SERVER_REFUSED_MS)
+            return true;
+    return false;
+}
+
 static void node_view_describe(const struct node_view *v, const Store__NodeRow *row,
                                const struct replica_group *group, uint64_t now_ms,
                                struct cluster_node *ret)
@@ -320,7 +353,8 @@ static void node_view_describe(const struct node_view *v, const Store__NodeRow *
     if (!seen)
         return;
     memcpy(ret->why, seen->why, sizeof(ret->why));
-    ret->has_diverged = seen->has_diverged;
+    ret->has_diverged = ret->is_self ? node_view_has_stranger(v, now_ms) : seen->has_diverged;
+    ret->has_other_state = seen->has_other_state;
     ret->report = seen->report;
     ret->clock_ahead_ms = seen->clock_ahead_ms;
     if (seen->heard_ms)

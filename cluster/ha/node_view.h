@@ -18,8 +18,11 @@ struct statedb_view;
 /* Observations of a node, in addition to its row. */
 struct node_view_sighting {
     uint64_t id;
-    bool is_up;        /* our link to it */
-    bool has_diverged; /* from this node (replication/pair.h) */
+    bool is_up;                /* our link to it */
+    bool has_diverged;         /* from this node (replication/raft/history.h) */
+    uint64_t diverged_boot_id; /* the process that is refused for that; 0: not known */
+    uint64_t diverged_ms;      /* when that was last found, or the node was last refused */
+    bool has_other_state; /* its state had another hash than this node's at the same entry */
     char why[CLUSTER_TEXT_SIZE];
     uint64_t heard_ms; /* last report; 0: none */
     int64_t clock_ahead_ms;
@@ -52,8 +55,11 @@ bool node_view_has_left(const struct node_view *v, const struct statedb_view *vi
 /* Records a link's state; true if it changed. */
 bool node_view_link(struct node_view *v, uint64_t id, bool is_up, const char *why);
 
-/* Records that the node has diverged, until a link to it comes up; true if that is new. */
-bool node_view_diverged(struct node_view *v, uint64_t id);
+/* Records that the node has diverged; true if that is new. Without a boot id, the record ends
+ * when a link to the node comes up. */
+bool node_view_diverged(struct node_view *v, uint64_t id, uint64_t boot_id, uint64_t now_ms);
+/* Ends that record, because the node has restarted. */
+void node_view_forget_diverged(struct node_view *v, uint64_t id);
 
 /* Records a node's report. */
 void node_view_report(struct node_view *v, uint64_t id, const struct cluster_report *report,

@@ -33,6 +33,8 @@ bool observed_state_lacks_quorum(const struct cluster_node *nodes, size_t count)
         const bool answers = observed_state_answers(node);
         if (answers && !node->is_self && node->report.leader_id != 0)
             return false;
+        if (node->is_self && node->report.pair_wait != PAIR_WAIT_NONE)
+            return true;
         is_standby |= node->is_self && node->is_member && !node->is_voter;
         voter_count += node->is_voter;
         up_count += node->is_voter && (answers || node->is_awaited);

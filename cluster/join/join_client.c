@@ -3,6 +3,7 @@
 
 #include <assert.h>
 
+#include "base/net/listener.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "base/util/container_of.h"
@@ -12,6 +13,7 @@
 #include "cluster/join/join_server.h"
 #include "cluster/link/link_hello.h"
 #include "cluster/pki/cluster_ca.h"
+#include "cluster/pki/node_file.h"
 #include "presenced/link/v1/link.pb-c.h"
 #include "proto/rpc/rpc_message.h"
 
@@ -76,6 +78,19 @@ static void join_client_answered(const struct node_call_answer *answer, void *ar
     join_client_end(j, rc);
 }
 
+/* local: room for all of the node's addresses. */
+static void join_client_state_place(const struct join_client_self *self, char **local,
+                                    Link__JoinRequest *ask)
+{
+    CLEANUP(strbuf_done) struct strbuf content = {0}, why = {0};
+    ask->is_confirmed =
+        node_file_read(self->data_dir, JOIN_CLIENT_CONFIRMED, &content, &why) == 1;
+    ask->local_addresses = local;
+    for (size_t i = 0; i < MIN(self->address_count, CLUSTER_ADDRESSES_MAX); i++)
+        if (listener_probe(self->addresses[i], 0) == 0)
+            local[ask->n_local_addresses++] = UNCONST(self->addresses[i]);
+}
+
 void join_client_start(const struct join_client_self *self, struct cluster_join *join,
                        void (*done)(struct cluster_join *join, struct node_cert *cert,
                                     void *arg),
@@ -117,7 +132,9 @@ void join_client_start(const struct join_client_self *self, struct cluster_join 
                                       .deadline_ms = JOIN_CLIENT_ANSWER_MS};
     const struct tls_pem former =
         join->former ? node_cert_pem(join->former) : (struct tls_pem){0};
+    char *local[CLUSTER_ADDRESSES_MAX];
     if (join->former) {
+        join_client_state_place(self, local, &ask);
         config.pem = &former;
         config.path = JOIN_SERVER_REJOIN_PATH;
     }

@@ -27,6 +27,9 @@ struct join_client_self {
     const char *version;
 };
 
+/* The file under self.data_dir (node_file.h) with which a node may join again from anywhere. */
+#define JOIN_CLIENT_CONFIRMED "confirmed"
+
 struct join_client; /* opaque */
 
 /* Starts the join and fills in its rc, domain, why and hint. done is called once, never

@@ -14,6 +14,7 @@
 #include "cluster/link/link_context.h"
 #include "cluster/link/link_hello.h"
 #include "cluster/link/link_server.h"
+#include "cluster/link/links.h"
 #include "cluster/pki/cluster_ca.h"
 #include "cluster/pki/join_token.h"
 #include "presenced/link/v1/link.pb-c.h"
@@ -290,6 +291,38 @@ static void join_server_warn_of_spool(const struct rpc_call *call, const char *n
                  LOG_STR("peer", name), LOG_U64("messages", seen->report.spooled_count));
 }
 
+static bool join_server_is_member_at(const struct link_context *context,
+                                     const Store__NodeRow *row, const char *address)
+{
+    for (size_t i = 0; i < row->n_addresses; i++)
+        if (strcmp(row->addresses[i], address) == 0)
+            return true;
+    return *context->links &&
+           links_resolves_to(*context->links, row->node_id, row->host, address);
+}
+
+/* A clone has the member's certificate too, but neither its address nor its host name. Returns
+ * false after failing the call. */
+static bool join_server_is_in_place(struct rpc_call *call, const Link__JoinRequest *request,
+                                    uint64_t id)
+{
+    const struct link_context *context = link_context_of(call);
+    const struct statedb_view *view = replica_view(context->replica);
+    READ_OWNED Store__NodeRow *row = NULL;
+    bool is_in_place = request->is_confirmed || !read_node_has_level(view, LEVEL_GENERATIONS) ||
+                       read_node(view, id, &row) != 1 ||
+                       join_server_is_member_at(context, row, call->caller.address);
+    for (size_t i = 0; !is_in_place && i < request->n_local_addresses; i++)
+        is_in_place = join_server_is_member_at(context, row, request->local_addresses[i]);
+    if (!is_in_place)
+        rpc_call_fail(
+            call, RPC_STATUS_PERMISSION_DENIED, JOIN_SERVER_MOVED_HINT,
+            "%s is not at %.45s, so this may be a clone; if it is not, run: presenced "
+            "--confirm-move NODE.yaml",
+            row->name, call->caller.address);
+    return is_in_place;
+}
+
 void join_server_rejoin(struct rpc_call *call, const ProtobufCMessage *message)
 {
     (void)message;
@@ -312,7 +345,8 @@ void join_server_rejoin(struct rpc_call *call, const ProtobufCMessage *message)
     while ((next = node_view_replaced_by(view, join.former_id)) != 0 &&
            next != request->node_id)
         join.former_id = next;
-    if (!next && !join_server_may_replace(call, request, join.former_id))
+    if (!next && !(join_server_may_replace(call, request, join.former_id) &&
+                   join_server_is_in_place(call, request, join.former_id)))
         return;
     join_server_warn_of_spool(call, request->node_name, join.former_id);
     join_server_propose(call, request, join);

@@ -20,7 +20,8 @@ void join_server_join(struct rpc_call *call, const ProtobufCMessage *message);
 
 /* The same for a node that has lost its log, and proves who it is by its certificate. Refusals:
  * ABORTED: it was removed. ALREADY_EXISTS: it is a copy of a running node. FAILED_PRECONDITION:
- * an administrator must act, as the hint says. Others: try again. */
+ * an administrator must act, as the hint says. PERMISSION_DENIED: it calls from a new address,
+ * to which its host name does not resolve yet. Others: try again. */
 #define JOIN_SERVER_REJOIN_PATH "/presenced.link.v1.JoinService/Rejoin"
 void join_server_rejoin(struct rpc_call *call, const ProtobufCMessage *message);
 
@@ -34,6 +35,9 @@ void join_server_enroll(struct rpc_call *call, const ProtobufCMessage *message);
     "node join` here"
 #define JOIN_SERVER_REMOVE_HINT                                                                \
     "run `presencectl node remove NAME` on another node; then " JOIN_SERVER_JOIN_HINT
+#define JOIN_SERVER_MOVED_HINT                                                                 \
+    "if this is a clone, empty its data_dir; if the node has moved, correct its host name's "  \
+    "record, or run `presenced --confirm-move NODE.yaml` here"
 #define JOIN_SERVER_TAKEOVER_STEP "run `presencectl node takeover NAME` on the intact node"
 #define JOIN_SERVER_RECOVER_STEP                                                               \
     "stop the intact node, run `presenced --recover-lost-majority NODE.yaml` there and start " \

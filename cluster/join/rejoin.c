@@ -49,6 +49,8 @@ static int rejoin_judge(struct rejoin *r, const struct cluster_join *join)
     } else if (join->status == RPC_STATUS_FAILED_PRECONDITION) {
         hint = strbuf_span(&join->hint).ptr;
         rc = ERR_DENIED;
+    } else if (join->status == RPC_STATUS_PERMISSION_DENIED) {
+        hint = JOIN_SERVER_MOVED_HINT;
     } else if (join->status == RPC_STATUS_UNIMPLEMENTED ||
                join->status == RPC_STATUS_INVALID_ARGUMENT) {
         hint = JOIN_SERVER_REMOVE_HINT;

@@ -11,6 +11,7 @@ struct cluster_report;
 struct file_service;
 struct formation;
 struct link_forward;
+struct links;
 struct loop;
 struct node_view;
 struct replica;
@@ -20,6 +21,7 @@ struct replica_group;
 struct link_context {
     struct loop *loop;
     struct replica *replica;
+    struct links **links;
     struct file_service *files;
     struct link_forward *forward;
     struct formation *formation;

@@ -45,5 +45,5 @@ int link_hello_check(const struct link_hello_self *self, const struct node_subje
 /* How the refusal of a removed node ends. Its status, PERMISSION_DENIED, has other causes too,
  * so this text is part of the protocol. */
 #define LINK_HELLO_REMOVED "was removed from the cluster"
-/* The same for a node whose data differs from its partner's. */
+/* The same for a node that has diverged, for any reason. */
 #define LINK_HELLO_DIVERGED "and its partner have diverged since a takeover"

@@ -31,7 +31,7 @@ enum link_server_verdict {
     LINK_SERVER_LOST,      /* declared lost by a recovery: ABORTED makes it stop */
     LINK_SERVER_REPLACED,  /* it has joined again since: DATA_LOSS makes this old copy do so too
                             */
-    LINK_SERVER_REPLACEABLE, /* its partner has taken over: compare() decides */
+    LINK_SERVER_REPLACEABLE, /* it was taken over, or had diverged: compare() decides */
     LINK_SERVER_DIVERGED,    /* LINK_HELLO_DIVERGED makes it report that */
 };
 struct tls_context;

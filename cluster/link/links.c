@@ -219,6 +219,14 @@ void links_hint(struct links *l, uint64_t peer, const char *address, uint32_t po
         member_search_hurry(m->search);
 }
 
+bool links_resolves_to(const struct links *l, uint64_t peer, const char *host,
+                       const char *address)
+{
+    const struct member *m = links_find(l, peer);
+    return m && strcmp(m->search->known.host, host) == 0 &&
+           name_lookup_has(&m->search->resolved, address);
+}
+
 void links_name_trouble(const struct links *l, uint64_t id,
                         char ret_text[CLUSTER_NAME_TROUBLE_SIZE])
 {

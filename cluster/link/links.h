@@ -129,6 +129,10 @@ void links_hint(struct links *l, uint64_t peer, const char *address, uint32_t po
 void links_name_trouble(const struct links *l, uint64_t id,
                         char ret_text[CLUSTER_NAME_TROUBLE_SIZE]);
 
+/* Whether the last lookup of a member's host name, which must be this one, gave the address. */
+bool links_resolves_to(const struct links *l, uint64_t peer, const char *host,
+                       const char *address);
+
 bool links_is_up(const struct links *l, uint64_t peer);
 /* Whether the node has a connection to us, too. */
 bool links_is_called_by(const struct links *l, uint64_t peer);

@@ -11,8 +11,8 @@ endif()
 set(separate_modules
     applier apply_message consensus consensus_core consensus_member consensus_peer join_client
     join_server link_hello links live_send live_session membership order_barrier proposal_dedupe
-    proposer raftdb read_feed read_index read_node replica replica_status replicator rocks
-    send_marks spool_file statedb_compact statedb_flush)
+    proposer raftdb read_feed read_generations read_index read_node replica replica_status
+    replicator rocks send_marks spool_file statedb_compact statedb_flush)
 list(JOIN separate_modules "|" separate_pattern)
 
 foreach(target proto replication cluster services admin node presencectl)

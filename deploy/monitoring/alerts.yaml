@@ -25,6 +25,12 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot serve ({{ $labels.reason }}); presencectl cluster status says what to do."
           runbook_url: "file:///usr/share/doc/presenced/manual/docs/operate/alerts.md#presencednodeimpaired"
+      - alert: PresencedNodesDiverged
+        expr: presenced_node_diverged == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} and another node have diverged; presencectl cluster status says what to do."
+          runbook_url: "file:///usr/share/doc/presenced/manual/docs/operate/alerts.md#presencednodesdiverged"
       - alert: PresencedNodeNotNormal
         expr: max by (job, node, state) (presenced_cluster_node_state{state=~"Down|Failed Over.*|Running in Failed Mode|Failover Affected Services"}) == 1
         for: 10m

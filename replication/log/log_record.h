@@ -11,7 +11,7 @@
  *   condemned  be32 group, 'c'          be64 index at which the state diverged
  *                                       (state_check.h), be32 crc
  *   offered    be32 group, 'o'          be64 last index when this node offered its vote
- *   positions  be32 group, 'p'          the other members' positions (positions.h)
+ *   positions  be32 group, 'p'          the members' positions (positions.h)
  *   identity   be32 group, 'i'          u8 format 1, be64 node id, be32 crc, node name
  *
  * Each crc is CRC-32C over the key and the rest of the value, so a value under the wrong key is

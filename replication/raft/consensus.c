@@ -121,12 +121,17 @@ static int step_tick(struct consensus *c)
 {
     if (c->raft.now < raft_timeout(&c->raft))
         return 0; /* fence h: libraft must not get an early timeout */
-    const struct membership_member *self =
-        membership_find(consensus_membership(c), c->config.id);
+    const struct membership *members = consensus_membership(c);
+    const bool is_sole = raft_state(&c->raft) != RAFT_LEADER &&
+                         membership_is_voter(members, c->config.id) &&
+                         membership_voter_count(members) == 1;
+    if (c->is_held || (is_sole && (c->posted < c->last || c->is_installing))) {
+        c->raft.election_timer_start = c->raft.now;
+        return 0;
+    }
     /* Fence l (libraft workaround): a candidate that has become the sole voter would wait for
      * votes forever. */
-    if (raft_state(&c->raft) != RAFT_LEADER && self && self->role == MEMBERSHIP_VOTER &&
-        membership_voter_count(&c->members) == 1 && c->posted == c->last && !c->is_installing) {
+    if (is_sole) {
         const int rc = leave_term(c);
         if (rc < 0)
             return rc;
@@ -136,6 +141,14 @@ static int step_tick(struct consensus *c)
         extend_contact_interval(c);
     struct raft_event event = consensus_core_event(c, RAFT_TIMEOUT);
     return consensus_core_step(c, &event);
+}
+
+static int step_hold(struct consensus *c, bool is_held)
+{
+    if (c->is_held && !is_held)
+        c->raft.election_timer_start = 0;
+    c->is_held = is_held;
+    return is_held && raft_state(&c->raft) != RAFT_FOLLOWER ? leave_term(c) : 0;
 }
 
 static int step_proposed(struct consensus *c, const struct consensus_event *in)
@@ -241,6 +254,9 @@ static int step_event(struct consensus *c, const struct consensus_event *in)
         c->heard_ms = c->raft.now - c->raft.election_timeout; /* there is no leader */
         return rc;
     }
+    case CONSENSUS_HOLD:
+    case CONSENSUS_RELEASE:
+        return step_hold(c, in->type == CONSENSUS_HOLD);
     case CONSENSUS_DURABLE:
         return step_durable(c, in);
     case CONSENSUS_PULLED:
@@ -337,59 +353,6 @@ int consensus_step(struct consensus *c, const struct consensus_event *event,
     return rc;
 }
 
-static struct raft_entry *boot_entries(const struct consensus_boot *b)
-{
-    struct raft_entry *entries = raft_calloc(b->entry_count + 1, sizeof(*entries));
-    if (!entries)
-        abort();
-    for (size_t i = 0; i < b->entry_count; i++) {
-        const struct consensus_entry *e = &b->entries[i];
-        entries[i].term = e->term;
-        entries[i].type = (enum raft_entry_type)e->type;
-        entries[i].buf.base = UNCONST(e->payload.ptr);
-        entries[i].buf.len = e->payload.size;
-    }
-    return entries;
-}
-
-static int boot_core(struct consensus *c, const struct consensus_boot *b, bool is_sole)
-{
-    struct raft_snapshot_metadata metadata = {0};
-    struct raft_event event = consensus_core_event(c, RAFT_START);
-    event.start.term = b->term;
-    event.start.voted_for = b->voted_for;
-    event.start.start_index = b->start_index;
-    if (b->has_snapshot) {
-        metadata.index = b->snapshot.index;
-        metadata.term = b->snapshot.term;
-        metadata.configuration_index = b->snapshot.configuration_index;
-        if (consensus_core_configuration(b->snapshot.configuration, &metadata.configuration) <
-            0)
-            return ERR_CORRUPT;
-        event.start.metadata = &metadata;
-        strbuf_add(&c->snapshot_configuration, b->snapshot.configuration);
-        c->snapshot = b->snapshot;
-        c->snapshot.configuration = strbuf_span(&c->snapshot_configuration);
-    }
-    if (is_sole) { /* see leave_term() */
-        event.start.term++;
-        event.start.voted_for = c->config.id;
-        c->update->has_vote = true;
-        c->update->term = event.start.term;
-        c->update->voted_for = event.start.voted_for;
-    }
-    event.start.n_entries = (unsigned)b->entry_count;
-    event.start.entries = boot_entries(b);
-    c->last = c->durable = c->posted = b->start_index + b->entry_count - 1;
-    c->commit = c->apply_to = b->applied;
-    const int rc = consensus_core_step(c, &event);
-    if (rc == 0)
-        raft_free(event.start.entries); /* on failure libraft has freed them */
-    if (rc == 0 && b->older_count > 0)
-        consensus_boot_add_older(b, &c->raft.trail);
-    return rc;
-}
-
 static void free_consensus(struct consensus **c)
 {
     consensus_free(*c);
@@ -413,6 +376,7 @@ int consensus_new(const struct consensus_config *config, const struct consensus_
     char address[CONSENSUS_CORE_ADDRESS_SIZE];
     (void)snprintf(address, sizeof(address), "%" PRIu64, config->id);
     c->config = *config;
+    c->is_held = config->holds_only_voter && is_sole && members.count == 2;
     if (raft_init(&c->raft, NULL, NULL, config->id, address) != 0)
         abort();
     raft_seed(&c->raft, config->seed);
@@ -426,7 +390,7 @@ int consensus_new(const struct consensus_config *config, const struct consensus_
     *ret_update = (struct consensus_update){0};
     c->update = ret_update;
     const struct position before = {.role = CONSENSUS_FOLLOWER, .commit = boot->applied};
-    rc = boot_core(c, boot, is_sole);
+    rc = consensus_boot_start(c, boot, is_sole);
     if (rc == 0 && committed < boot->entry_count)
         rc = step_changed(c, boot->start_index + committed, boot->entries[committed].payload);
     if (rc == 0)
@@ -508,6 +472,19 @@ uint64_t consensus_durable(const struct consensus *c)
 uint64_t consensus_last(const struct consensus *c)
 {
     return c->last;
+}
+
+uint64_t consensus_last_term(const struct consensus *c)
+{
+    const struct raft_trail *t = &c->raft.trail;
+    if (c->is_installing || t->front == t->back)
+        return c->snapshot.term;
+    return t->records[(t->back + t->size - 1) % t->size].term;
+}
+
+bool consensus_is_held(const struct consensus *c)
+{
+    return c->is_held;
 }
 
 uint64_t consensus_snapshot_index(const struct consensus *c)

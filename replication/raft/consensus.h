@@ -33,9 +33,8 @@ enum consensus_role { CONSENSUS_FOLLOWER, CONSENSUS_CANDIDATE, CONSENSUS_LEADER 
 
 enum consensus_entry_type { /* stored: never renumber */
                             CONSENSUS_COMMAND = 1,
-                            CONSENSUS_BARRIER =
-                                2,                /* 8 zero bytes: a new leader's first entry */
-                            CONSENSUS_CHANGE = 3, /* a membership */
+                            CONSENSUS_BARRIER = 2, /* 8 random bytes: see generations.h */
+                            CONSENSUS_CHANGE = 3,  /* a membership */
 };
 
 struct consensus_entry {
@@ -60,6 +59,8 @@ struct consensus_config {
     /* Reads an entry evicted by consensus_release(). Returns 0 and a payload valid until the
      * next call, or a negative error, which means the store is damaged. */
     int (*read_entry)(uint64_t index, struct consensus_entry *ret_entry, void *arg);
+    uint64_t (*draw)(void *arg); /* the number for a barrier; NULL: 0 */
+    bool holds_only_voter;       /* one of two members starts as after CONSENSUS_HOLD */
     void *arg;
 };
 
@@ -116,6 +117,8 @@ enum consensus_event_type {
     /* message: an APPEND that no leader has sent. It ends with a configuration in which this
      * node is the only voter. The caller answers for the loss of committed entries. */
     CONSENSUS_FORCED,
+    CONSENSUS_HOLD,    /* this node steps down, and starts no election */
+    CONSENSUS_RELEASE, /* it may do so again */
 };
 
 struct consensus_event {
@@ -213,6 +216,8 @@ uint64_t consensus_leader(const struct consensus *c); /* 0: not known */
 uint64_t consensus_commit(const struct consensus *c);
 uint64_t consensus_durable(const struct consensus *c); /* highest synced index */
 uint64_t consensus_last(const struct consensus *c);
+uint64_t consensus_last_term(const struct consensus *c);
+bool consensus_is_held(const struct consensus *c);
 uint64_t consensus_snapshot_index(const struct consensus *c);
 uint64_t consensus_wake_at_ms(const struct consensus *c);
 /* On a leader: the index of the first entry of its term; else 0. */

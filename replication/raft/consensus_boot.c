@@ -5,6 +5,8 @@
 #include <stdlib.h>
 
 #include "base/util/err.h"
+#include "base/util/macros.h"
+#include "replication/raft/consensus_core.h"
 
 static bool boot_is_older_valid(const struct consensus_boot *b)
 {
@@ -60,7 +62,9 @@ void consensus_boot_membership(const struct consensus_boot *b, struct membership
         }
 }
 
-void consensus_boot_add_older(const struct consensus_boot *b, struct raft_trail *trail)
+/* Puts the boot image's older entries before those that libraft was started with. Its start
+ * event would need memory for each entry, although it keeps only one record for each term. */
+static void boot_add_older(const struct consensus_boot *b, struct raft_trail *trail)
 {
     struct raft_trail longer = *trail;
     longer.size = (unsigned)b->older_count + trail->size;
@@ -77,4 +81,62 @@ void consensus_boot_add_older(const struct consensus_boot *b, struct raft_trail 
         longer.records[longer.back++] = trail->records[i];
     raft_free(trail->records);
     *trail = longer;
+}
+
+static struct raft_entry *boot_entries(const struct consensus_boot *b)
+{
+    struct raft_entry *entries = raft_calloc(b->entry_count + 1, sizeof(*entries));
+    if (!entries)
+        abort();
+    for (size_t i = 0; i < b->entry_count; i++) {
+        const struct consensus_entry *e = &b->entries[i];
+        entries[i].term = e->term;
+        entries[i].type = (enum raft_entry_type)e->type;
+        entries[i].buf.base = UNCONST(e->payload.ptr);
+        entries[i].buf.len = e->payload.size;
+    }
+    return entries;
+}
+
+int consensus_boot_start(struct consensus *c, const struct consensus_boot *b, bool is_sole)
+{
+    struct raft_snapshot_metadata metadata = {0};
+    struct raft_event event = consensus_core_event(c, RAFT_START);
+    event.start.term = b->term;
+    event.start.voted_for = b->voted_for;
+    event.start.start_index = b->start_index;
+    if (b->has_snapshot) {
+        metadata.index = b->snapshot.index;
+        metadata.term = b->snapshot.term;
+        metadata.configuration_index = b->snapshot.configuration_index;
+        if (consensus_core_configuration(b->snapshot.configuration, &metadata.configuration) <
+            0)
+            return ERR_CORRUPT;
+        event.start.metadata = &metadata;
+        strbuf_add(&c->snapshot_configuration, b->snapshot.configuration);
+        c->snapshot = b->snapshot;
+        c->snapshot.configuration = strbuf_span(&c->snapshot_configuration);
+    }
+    if (is_sole && !c->is_held) { /* see leave_term() in consensus.c */
+        event.start.term++;
+        event.start.voted_for = c->config.id;
+        c->update->has_vote = true;
+        c->update->term = event.start.term;
+        c->update->voted_for = event.start.voted_for;
+    }
+    event.start.n_entries = (unsigned)b->entry_count;
+    event.start.entries = boot_entries(b);
+    c->last = c->durable = c->posted = b->start_index + b->entry_count - 1;
+    c->commit = c->apply_to = b->applied;
+    if (c->is_held) {
+        c->commit = c->last; /* the only voter's disk is a majority */
+        c->raft.id = 0;      /* or the core would elect itself in this step */
+    }
+    const int rc = consensus_core_step(c, &event);
+    c->raft.id = c->config.id;
+    if (rc == 0)
+        raft_free(event.start.entries); /* on failure libraft has freed them */
+    if (rc == 0 && b->older_count > 0)
+        boot_add_older(b, &c->raft.trail);
+    return rc;
 }

@@ -215,6 +215,9 @@ static int take_entries(struct consensus *c, const struct raft_update *up)
     }
     for (unsigned i = 0; i < up->entries.n; i++) {
         const struct raft_entry *e = &up->entries.batch[i];
+        if (e->type == RAFT_BARRIER && e->buf.len == BARRIER_SIZE && c->config.draw &&
+            raft_state(&c->raft) == RAFT_LEADER) /* the core makes some barriers itself */
+            memcpy(e->buf.base, &(uint64_t){c->config.draw(c->config.arg)}, BARRIER_SIZE);
         log_cache_append(&c->cache, index + i, e->term, (uint8_t)e->type,
                          span_of(e->buf.base, e->buf.len), block);
     }

@@ -74,6 +74,7 @@ struct consensus {
     struct strbuf snapshot_configuration;
     uint64_t heard_ms;                    /* time of the last message from the leader */
     uint64_t offered_term, offered_index; /* term and own index at the last InstallSnapshot */
+    bool is_held;
     bool is_installing;
     /* We own its configuration until the core gets it back. */
     struct raft_snapshot_metadata installing;

@@ -89,6 +89,7 @@ enum {
     LEVEL_RECENT_ANNOUNCEMENTS = 4,
 
     LEVEL_COPY_CONTENT = 5,       /* a message is a copy only if its content is the same */
+    LEVEL_GENERATIONS = 5,        /* the log has an identity */
     LEVEL_ROOM_MAKERS = 5,        /* a room forgets its creator when that user is removed */
     LEVEL_SPOOLED_RECIPIENTS = 5, /* a spooled message names the sessions that confirmed it */
     LEVEL_JOB_JOURNAL = 5,        /* a bulk job notes its changes, and can be undone */

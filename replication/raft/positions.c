@@ -53,6 +53,16 @@ bool positions_take(struct positions *p, struct positions_member *member,
     return true;
 }
 
+void positions_forgive(struct positions *p, struct positions_member *member,
+                       const struct positions_report *report)
+{
+    if (!positions_began_behind(&report->start, &member->highest) &&
+        member->highest.index <= report->history.last_index)
+        return;
+    member->highest = (struct positions_mark){0};
+    p->is_changed = true;
+}
+
 void positions_save(struct positions *p, struct strbuf *out)
 {
     for (const struct positions_member *m = p->members; m < p->members + p->count; m++) {
@@ -61,6 +71,7 @@ void positions_save(struct positions *p, struct strbuf *out)
         strbuf_add_u64be(out, m->highest.term);
         strbuf_add_u64be(out, m->highest.index);
     }
+    strbuf_add_u64be(out, p->committed);
     p->is_changed = false;
 }
 
@@ -80,4 +91,5 @@ void positions_load(struct positions *p, struct span bytes)
         m->highest.term = positions_number(&c);
         m->highest.index = positions_number(&c);
     }
+    p->committed = cursor_left(&c) == sizeof(uint64_t) ? positions_number(&c) : 0;
 }

@@ -15,6 +15,7 @@
 
 #include "base/util/span.h"
 #include "base/util/strbuf.h"
+#include "replication/raft/history.h"
 #include "replication/raft/membership.h"
 
 /* A member's term and log never fall below its marks. */
@@ -28,19 +29,22 @@ struct positions_report {
     struct positions_mark start, now, yours;
     uint64_t acknowledged;
     bool offers_vote;
+    struct history_report history;
 };
 
 struct positions_member {
     uint64_t id;
     struct positions_mark highest;
     uint64_t sent_ms; /* of our last report to it */
+    struct history_member history;
 };
 
 struct positions {
     struct positions_mark start; /* this node's; index: the end of its log */
     struct positions_member members[MEMBERSHIP_MAX];
     size_t count;
-    bool is_changed; /* since positions_save() */
+    uint64_t committed; /* the highest commit index that this node has known */
+    bool is_changed;    /* since positions_save() */
 };
 
 /* Finds or adds a member. If there is no room, it replaces one that is not in `current`; NULL
@@ -56,6 +60,10 @@ bool positions_is_behind(const struct positions *p, const struct positions_repor
 bool positions_take(struct positions *p, struct positions_member *member,
                     const struct positions_report *report);
 
-/* The stored form: be64 id, boot id, term and index of each member. */
+/* Lowers the mark of a member that was set back, when nothing depends on what it has lost. */
+void positions_forgive(struct positions *p, struct positions_member *member,
+                       const struct positions_report *report);
+
+/* The stored form: be64 id, boot id, term and index of each member; then be64 `committed`. */
 void positions_save(struct positions *p, struct strbuf *out);
 void positions_load(struct positions *p, struct span bytes);

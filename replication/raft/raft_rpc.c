@@ -208,6 +208,22 @@ static Raft__Position__Mark format_mark(const struct positions_mark *mark)
     return wire;
 }
 
+static Raft__History format_history(const struct history_report *h)
+{
+    Raft__History wire = RAFT__HISTORY__INIT;
+    wire.stamp = h->stamp;
+    wire.commit_index = h->commit_index;
+    wire.commit_generation = h->commit_generation;
+    wire.last_index = h->last_index;
+    wire.last_term = h->last_term;
+    wire.last_generation = h->last_generation;
+    wire.last_digest = h->last_digest;
+    wire.role = h->role;
+    wire.heard = h->heard;
+    wire.verdict = h->verdict;
+    return wire;
+}
+
 /* Protocol Buffers merges messages that follow each other. */
 void raft_rpc_add_position(const struct positions_report *position, struct strbuf *out)
 {
@@ -216,6 +232,8 @@ void raft_rpc_add_position(const struct positions_report *position, struct strbu
     Raft__Position__Mark start = format_mark(&position->start),
                          now = format_mark(&position->now),
                          yours = format_mark(&position->yours);
+    Raft__History history = format_history(&position->history);
+    body.history = history.stamp ? &history : NULL;
     body.start = &start;
     body.now = &now;
     body.yours = &yours;
@@ -354,6 +372,24 @@ static struct positions_mark parse_mark(const Raft__Position__Mark *wire)
                 : (struct positions_mark){0};
 }
 
+static struct history_report parse_history(const Raft__History *h)
+{
+    if (!h)
+        return (struct history_report){0};
+    return (struct history_report){
+        .stamp = h->stamp,
+        .commit_index = h->commit_index,
+        .commit_generation = h->commit_generation,
+        .last_index = h->last_index,
+        .last_term = h->last_term,
+        .last_generation = h->last_generation,
+        .last_digest = h->last_digest,
+        .role = h->role <= HISTORY_SINGLE ? (enum history_role)h->role : HISTORY_NO_PAIR,
+        .heard = h->heard,
+        .verdict =
+            h->verdict <= HISTORY_DIVERGED ? (enum history_verdict)h->verdict : HISTORY_NONE};
+}
+
 static int unpack(struct span bytes, struct arena *arena, ProtobufCMessage **ret_wire)
 {
     return rpc_message_unpack_large(&raft__message__descriptor, bytes, RAFT_RPC_SIZE_MAX, arena,
@@ -386,11 +422,13 @@ int raft_rpc_parse(struct span bytes, struct arena *arena, struct raft_rpc *ret_
     const Raft__Message *wire = (const Raft__Message *)unpacked;
     struct raft_rpc m = {.group = wire->group, .term = wire->term};
     if (outer->position)
-        m.position = (struct positions_report){.start = parse_mark(outer->position->start),
-                                               .now = parse_mark(outer->position->now),
-                                               .yours = parse_mark(outer->position->yours),
-                                               .acknowledged = outer->position->acknowledged,
-                                               .offers_vote = outer->position->offers_vote};
+        m.position =
+            (struct positions_report){.start = parse_mark(outer->position->start),
+                                      .now = parse_mark(outer->position->now),
+                                      .yours = parse_mark(outer->position->yours),
+                                      .acknowledged = outer->position->acknowledged,
+                                      .offers_vote = outer->position->offers_vote,
+                                      .history = parse_history(outer->position->history)};
     if (parse_consensus(wire, arena, &m.consensus)) {
         m.consensus.term = wire->term;
         m.consensus.version = (uint8_t)wire->version;

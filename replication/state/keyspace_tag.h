@@ -35,6 +35,7 @@
     X(KEYSPACE_CLUSTER_COMPLIANCE, 'C')                                                        \
     X(KEYSPACE_CLUSTER_GRACE, 'G')                                                             \
     X(KEYSPACE_CLUSTER_EXPIRY, 'E')                                                            \
+    X(KEYSPACE_CLUSTER_GENERATIONS, 'I')                                                       \
     X(KEYSPACE_CLUSTER_TIME, 'T')                                                              \
     X(KEYSPACE_CLUSTER_READ_BASELINE, 'L')
 enum keyspace_cluster { KEYSPACE_CLUSTER_TAGS(KEYSPACE_TAG_CONSTANT) };

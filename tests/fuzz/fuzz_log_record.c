@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The records of the log database on any bytes, key (12 bytes) and value: what is accepted
  * formats to the same bytes. The checksum would stop nearly all inputs, so it is made right
- * where a byte asks for it. */
+ * where a byte asks for it. The stored list of generations gets the same bytes. */
 #include <assert.h>
 #include <stdint.h>
 #include <stdlib.h>
 
 #include "replication/log/crc32c.h"
 #include "replication/log/log_record.h"
+#include "replication/raft/generations.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
 
@@ -21,8 +22,22 @@ static void seal(char *value, size_t size, struct span key, size_t at)
         value[at + (size_t)i] = (char)(crc >> (24 - 8 * i) & 0xff);
 }
 
+static void check_generations(struct span in)
+{
+    struct generations list = {0};
+    struct strbuf back = {0};
+    if (generations_parse(&list, in) == 0) {
+        generations_format(&list, &back);
+        assert(span_equal(strbuf_span(&back), in));
+        (void)generations_last_shared(&list, in.size, &list, 1);
+    }
+    generations_done(&list);
+    strbuf_done(&back);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
 {
+    check_generations(span_of(bytes, size));
     static const size_t crc_at[] = {9, 16, 40, 9, 8};
     if (size < LOG_RECORD_KEY_SIZE + 1)
         return 0;

@@ -541,6 +541,19 @@ tests:
               runbook_url: "file:///usr/share/doc/presenced/manual/docs/operate/alerts.md#presenceddiskdamagesfiles"
   - interval: 1m
     input_series:
+      - {series: 'presenced_node_diverged{job="presenced",instance="a"}', values: 0x9}
+      - {series: 'presenced_node_diverged{job="presenced",instance="b"}', values: 0x4 1x4}
+    alert_rule_test:
+      - {alertname: PresencedNodesDiverged, eval_time: 0m}
+      - alertname: PresencedNodesDiverged
+        eval_time: 8m
+        exp_alerts:
+          - exp_labels: {job: presenced, instance: b, severity: critical}
+            exp_annotations:
+              summary: "b and another node have diverged; presencectl cluster status says what to do."
+              runbook_url: "file:///usr/share/doc/presenced/manual/docs/operate/alerts.md#presencednodesdiverged"
+  - interval: 1m
+    input_series:
       - {series: 'presenced_node_impaired{job="presenced",instance="a",reason="disk_hung"}', values: 0x9}
       - {series: 'presenced_node_impaired{job="presenced",instance="b",reason="disk_hung"}', values: 0x4 1x4}
     alert_rule_test:

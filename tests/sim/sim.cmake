@@ -30,7 +30,7 @@ foreach(call applier_apply consensus_core_step consensus_durable consensus_is_ca
         membership_is_one_step membership_set proposer_resend raftdb_batch_commit
         raftdb_batch_put raftdb_batch_truncate raftdb_close raftdb_write_vote read_index_agreed
         read_index_pop replicator_new replicator_written rocksdb_write rocksdb_writebatch_put_cf
-        proposal_dedupe_take statedb_flush_sync)
+        proposal_dedupe_take statedb_flush_sync consensus_new read_generations)
     target_link_options(sim_lives PRIVATE LINKER:--wrap=${call})
 endforeach()
 add_test(NAME sim.lives COMMAND sim_lives --count 10 --twice)

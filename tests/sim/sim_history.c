@@ -52,7 +52,7 @@ static void *history_grow(void *items, size_t *count, uint64_t at, size_t item_s
 void sim_history_leader(struct sim_history *h, uint64_t term, uint64_t node)
 {
     h->leaders = history_grow(h->leaders, &h->term_count, term, sizeof(*h->leaders));
-    if (h->leaders[term] && h->leaders[term] != node)
+    if (!h->is_forked && h->leaders[term] && h->leaders[term] != node)
         sim_history_broken(h, "term %" PRIu64 " has two leaders: %" PRIu64 " and %" PRIu64,
                            term, h->leaders[term], node);
     h->leaders[term] = node;
@@ -62,7 +62,7 @@ void sim_history_voted(struct sim_history *h, uint64_t voter, uint64_t term, uin
 {
     h->votes = history_grow(h->votes, &h->voter_count, voter, sizeof(*h->votes));
     struct sim_history_vote *last = &h->votes[voter];
-    if (last->term == term && last->candidate != candidate)
+    if (!h->is_forked && last->term == term && last->candidate != candidate)
         sim_history_broken(
             h, "node %" PRIu64 " voted for %" PRIu64 " and %" PRIu64 " in term %" PRIu64, voter,
             last->candidate, candidate, term);
@@ -73,14 +73,14 @@ void sim_history_voted(struct sim_history *h, uint64_t voter, uint64_t term, uin
 void sim_history_applied(struct sim_history *h, uint64_t index, uint64_t hash)
 {
     h->hashes = history_grow(h->hashes, &h->index_count, index, sizeof(*h->hashes));
-    if (h->hashes[index] && h->hashes[index] != hash)
+    if (!h->is_forked && h->hashes[index] && h->hashes[index] != hash)
         sim_history_broken(h, "two states at index %" PRIu64, index);
     h->hashes[index] = hash;
 }
 
 void sim_history_ended(struct sim_history *h, uint64_t began, uint64_t index)
 {
-    if (index < began)
+    if (!h->is_forked && index < began)
         sim_history_broken(
             h, "an operation at index %" PRIu64 " began after one at %" PRIu64 " had ended",
             index, began);

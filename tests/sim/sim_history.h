@@ -46,6 +46,7 @@ struct sim_history {
     uint64_t completed; /* highest index of an operation that has ended */
     uint8_t *messages;  /* by number: enum sim_history_message */
     size_t message_count;
+    bool is_forked; /* a pair's disk was set back, so nodes are no longer compared */
     struct strbuf violation;
 };
 

@@ -113,7 +113,7 @@ static void life_changed(struct sim_node *node, void *arg)
 static void life_watch_votes(struct sim_life *l, uint64_t from, uint64_t to,
                              struct span message)
 {
-    enum { VOTE_SIZE_MAX = 128 };
+    enum { VOTE_SIZE_MAX = 192 };
     struct raft_rpc m;
     if (message.size > VOTE_SIZE_MAX || (!memchr(message.ptr, PEER_VOTE_TAG, message.size) &&
                                          !memchr(message.ptr, PEER_RESULT_TAG, message.size)))
@@ -157,7 +157,7 @@ void sim_life_start(struct sim_life *l, size_t machine)
 {
     struct sim_life_machine *m = &l->machines[machine];
     struct strbuf why = {0};
-    if (sim_node_is_running(m->node) ||
+    if (sim_node_is_running(m->node) || m->has_lost_log ||
         (l->copy.stage == SIM_LIFE_COPY_FOUND && l->copy.id == l->ids[machine]))
         return;
     SIM_LIFE_TRACE(l, "n%" PRIu64 " starts", l->ids[machine]);
@@ -180,6 +180,7 @@ static void life_install(struct sim_life *l, size_t machine)
     const bool is_small = l->faults & SIM_LIFE_SMALL_LOGS;
     l->ids[machine] = ++l->last_id;
     m->term = m->led_term = 0;
+    m->has_lost_log = false;
     const struct sim_node_config config = {.dir = m->dir,
                                            .number = machine,
                                            .ids = l->ids,
@@ -275,13 +276,15 @@ static bool life_run(struct sim_life *l, uint64_t duration_us)
 static bool life_is_settled(const struct sim_life *l)
 {
     const size_t leader = sim_life_leader(l);
+    if (l->history.is_forked && sim_life_pair_has_diverged(l))
+        return true;
     if (l->setup_done < SIM_LIFE_SETUPS || l->has_damage || sim_life_grey_is_pending(l) ||
         !sim_life_plan_is_settled(l))
         return false;
     const uint64_t last =
         atomic_cell_get(&sim_node_shared(l->machines[leader].node)->last_index);
     for (size_t i = 0; i < l->machine_count; i++)
-        if (l->machines[i].open_count > 0 ||
+        if (l->machines[i].open_count > 0 || l->machines[i].has_lost_log ||
             statedb_index(sim_node_state(l->machines[i].node)) != last)
             return false;
     return true;
@@ -324,7 +327,7 @@ static void life_heal(struct sim_life *l)
     const uint64_t committed = l->report->committed;
     if (!life_run(l, LEADER_S * SIM_LIFE_SECOND_US))
         return;
-    if (l->report->committed == committed)
+    if (l->report->committed == committed && !l->history.is_forked)
         sim_history_broken(&l->history, "nothing was committed for %d s after the faults ended",
                            LEADER_S);
     sim_clock_cancel(&l->clock, &l->work);
@@ -334,14 +337,14 @@ static void life_heal(struct sim_life *l)
             return;
     if (!life_is_settled(l))
         sim_history_broken(&l->history, "not settled %d s after the faults ended", HEALING_S);
-    else
+    else if (!l->history.is_forked)
         sim_life_plan_check_members(l);
 }
 
 static void life_end(struct sim_life *l)
 {
     if (l->history.violation.size == 0)
-        sim_life_client_check(l);
+        (l->history.is_forked ? sim_life_revert_check : sim_life_client_check)(l);
     if (l->history.violation.size == 0)
         sim_life_damage_check(l);
     if (l->history.violation.size > 0) {
@@ -354,6 +357,7 @@ static void life_end(struct sim_life *l)
     }
     for (size_t i = 0; i < SIM_LIFE_REGISTERS; i++)
         judge_done(&l->registers[i]);
+    strbuf_done(&l->revert.elsewhere);
     strbuf_done(&l->entry);
     arena_done(&l->arena);
     sim_net_done(&l->net);

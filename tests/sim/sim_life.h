@@ -37,6 +37,7 @@ struct sim_life_report {
     uint64_t set_backs, stuck; /* old copies that were found; nodes that gave up on a leader */
     uint64_t repaired;         /* damaged states */
     uint64_t handovers, takeovers, refused_takeovers;
+    uint64_t reverts, clones, kept_files, recoveries, divergences; /* in pairs */
 };
 
 /* Returns 0, or ERR_CORRUPT with a message in why. */

@@ -38,6 +38,10 @@ struct sim_life_machine {
     bool was_stuck;
     uint64_t led_from; /* its commit index when it became leader */
     uint64_t stop_us;  /* its process is stopping, and ends by then; or 0 */
+    /* In a pair. */
+    uint64_t joined_id; /* of the last node that has had the cluster on this disk */
+    uint64_t copy_id;   /* of the node on the copy of its disk; 0: there is none */
+    bool has_lost_log;  /* its node has found that it was set back, and must join again */
 };
 
 /* An old copy of a machine's data directory. */
@@ -50,6 +54,16 @@ struct sim_life_copy {
     } stage;
     size_t machine;
     uint64_t id, term, last_index;
+};
+
+/* sim_life_revert.c */
+struct sim_life_revert {
+    bool is_formed;          /* both nodes have been up */
+    size_t clone;            /* the machine on which a clone runs */
+    uint64_t clone_until_us; /* 0: none runs */
+    uint64_t original_id;
+    /* The messages that a revert has erased, or that are in kept files or on a clone. */
+    struct strbuf elsewhere;
 };
 
 struct sim_life {
@@ -78,6 +92,9 @@ struct sim_life {
     struct sim_clock_event nemesis, restart, rejoin;
     struct sim_clock_event pair;
     uint64_t excluded_id; /* by the last takeover */
+    bool is_careful;      /* the operator takes over only when the status says so */
+    uint64_t idle_looks;
+    struct sim_life_revert revert;
     struct sim_clock_event grey;
     struct sim_life_copy copy;
     size_t one_way; /* the machine that is cut off in one direction */
@@ -155,8 +172,18 @@ void sim_life_grey_found(struct sim_life *l, size_t machine);
 /* ---- sim_life_pair.c -------------------------------------------------------------------- */
 
 void sim_life_pair_begin(struct sim_life *l);
-/* Whether the partner of this machine's node has taken over. */
+/* Whether the partner of this machine's node leads without it, so that it must join again. */
 bool sim_life_pair_is_replaceable(const struct sim_life *l, size_t machine);
+/* Whether both nodes run, and report that. */
+bool sim_life_pair_has_diverged(const struct sim_life *l);
+
+/* ---- sim_life_revert.c ------------------------------------------------------------------ */
+
+void sim_life_revert_look(struct sim_life *l);
+bool sim_life_revert_is_clone(const struct sim_life *l, size_t machine);
+/* Stops a node that will join again, and notes the files that it keeps. */
+void sim_life_revert_leave(struct sim_life *l, size_t machine);
+void sim_life_revert_check(struct sim_life *l);
 
 /* ---- sim_life_time.c -------------------------------------------------------------------- */
 

@@ -83,7 +83,8 @@ static void plan_check_vote(struct sim_life *l, size_t leader,
     while (i < l->machine_count && l->ids[i] != step->node)
         i++;
     /* No leader can know that a node was set back since its last message. */
-    if (i == l->machine_count || (sim_life_grey_is_pending(l) && i == l->copy.machine))
+    if (i == l->machine_count || l->history.is_forked ||
+        (sim_life_grey_is_pending(l) && i == l->copy.machine))
         return;
     if (step->action == VOTER_PLAN_ADD || step->action == VOTER_PLAN_CATCH_UP)
         l->wanted[i] = atomic_cell_get(&sim_node_shared(node)->commit_index);
@@ -120,7 +121,9 @@ static void plan_restart_failed(struct sim_life *l)
     for (size_t i = 0; i < l->machine_count; i++)
         if (sim_node_is_running(l->machines[i].node) &&
             sim_node_has_failed(l->machines[i].node)) {
-            if (sim_node_was_set_back(l->machines[i].node))
+            if (sim_node_was_set_back(l->machines[i].node) && l->history.is_forked)
+                l->machines[i].has_lost_log = true;
+            else if (sim_node_was_set_back(l->machines[i].node))
                 sim_life_grey_found(l, i);
             sim_life_crash(l, i, false);
             sim_life_start(l, i);

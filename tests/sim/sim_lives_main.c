@@ -27,6 +27,11 @@ static int lives_run(const struct sim_config *config, struct sim_trace *ret_trac
     all.handovers += one.handovers;
     all.takeovers += one.takeovers;
     all.refused_takeovers += one.refused_takeovers;
+    all.reverts += one.reverts;
+    all.clones += one.clones;
+    all.kept_files += one.kept_files;
+    all.recoveries += one.recoveries;
+    all.divergences += one.divergences;
     return rc;
 }
 
@@ -40,6 +45,9 @@ static void lives_print_sum(void)
                  all.trace.steps, all.committed, all.reads, all.refused, all.unknown,
                  all.crashes, all.fetched, all.repaired, all.set_backs, all.stuck,
                  all.handovers, all.takeovers, all.refused_takeovers);
+    (void)printf(", %" PRIu64 " reverts, %" PRIu64 " clones, %" PRIu64
+                 " times old files kept, %" PRIu64 " recoveries, %" PRIu64 " divergences",
+                 all.reverts, all.clones, all.kept_files, all.recoveries, all.divergences);
 }
 
 int main(int argc, char **argv)

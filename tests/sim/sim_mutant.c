@@ -46,6 +46,9 @@ const struct sim_mutant sim_mutant_table[] = {
                                0},
     [SIM_MUTANT_FORGOTTEN_OFFER] = {"forgotten-offer",
                                     "a restart forgets that the vote was offered", 0},
+    [SIM_MUTANT_NO_IDENTITY] = {"no-identity",
+                                "terms and indexes identify a log, as at level 4", 0},
+    [SIM_MUTANT_NO_WAIT] = {"no-wait", "the only voter starts without its partner", 0},
     {NULL, NULL, 0},
 };
 

@@ -45,6 +45,8 @@ enum sim_mutant_bug {
     SIM_MUTANT_NEW_LEADER,
     SIM_MUTANT_EARLY_READ,
     SIM_MUTANT_FORGOTTEN_OFFER,
+    SIM_MUTANT_NO_IDENTITY,
+    SIM_MUTANT_NO_WAIT,
 };
 
 /* Indexed by enum sim_mutant_bug; ends with a NULL name. */

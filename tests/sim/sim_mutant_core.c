@@ -5,6 +5,7 @@
 #include "replication/raft/consensus_core.h"
 #include "replication/raft/consensus_member.h"
 #include "replication/raft/consensus_peer.h"
+#include "replication/read/read_generations.h"
 #include "tests/sim/sim_mutant.h"
 
 enum { PIECES_MAX = 16384 };
@@ -164,5 +165,29 @@ bool __wrap_consensus_is_caught_up(const struct consensus *c, uint64_t member)
     return sim_mutant_is(SIM_MUTANT_BLANK_VOTER) || __real_consensus_is_caught_up(c, member);
 }
 
+int __real_consensus_new(const struct consensus_config *config,
+                         const struct consensus_boot *boot, uint64_t now_ms,
+                         struct consensus **ret_consensus, struct consensus_update *ret_update);
+int __wrap_consensus_new(const struct consensus_config *config,
+                         const struct consensus_boot *boot, uint64_t now_ms,
+                         struct consensus **ret_consensus, struct consensus_update *ret_update);
+int __wrap_consensus_new(const struct consensus_config *config,
+                         const struct consensus_boot *boot, uint64_t now_ms,
+                         struct consensus **ret_consensus, struct consensus_update *ret_update)
+{
+    struct consensus_config changed = *config;
+    changed.holds_only_voter &= !sim_mutant_is(SIM_MUTANT_NO_WAIT);
+    return __real_consensus_new(&changed, boot, now_ms, ret_consensus, ret_update);
+}
+
+int __real_read_generations(const struct statedb_view *view, struct generations *ret_list);
+int __wrap_read_generations(const struct statedb_view *view, struct generations *ret_list);
+int __wrap_read_generations(const struct statedb_view *view, struct generations *ret_list)
+{
+    const int rc = __real_read_generations(view, ret_list);
+    if (sim_mutant_is(SIM_MUTANT_NO_IDENTITY))
+        generations_done(ret_list);
+    return rc;
+}
 /* NOLINTEND(readability-identifier-naming,bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp)
  */

@@ -77,13 +77,14 @@ static void the_state_is_not_flushed_ahead_of_the_log(void **state)
     struct world *w = world_new(3);
     struct node *n = deferred_follower(w);
     n->is_stuck = true;
+    const uint64_t flushed = statedb_get_flushed(n->statedb)->index;
     assert_null(statedb_flush_begin(n->statedb));
     for (int i = 0; i < CALLS; i++)
         commit_one(w, leader_of(w), 1);
-    assert_int_equal(statedb_get_flushed(n->statedb)->index, 0);
+    assert_int_equal(statedb_get_flushed(n->statedb)->index, flushed);
     n->is_stuck = false;
     world_pass(w, 2); /* the refused flush is retried */
-    assert_true(statedb_get_flushed(n->statedb)->index > 0);
+    assert_true(statedb_get_flushed(n->statedb)->index > flushed);
     assert_true(statedb_get_flushed(n->statedb)->index <= replicator_durable(n->replicator));
     world_free(w);
 }

@@ -57,7 +57,9 @@ static bool has_diverged(const struct node *n, const struct node *survivor)
     replicator_look(n->replicator, &group);
     assert_int_equal(read_node(statedb_view(survivor->statedb), n->id, &row), 1);
     assert_true(row->is_down && !row->is_removed && row->takeover);
-    return pair_has_diverged(&group.history, row->takeover);
+    return pair_has_diverged(
+        &group.history, row->takeover, &survivor->replicator->history.generations,
+        replicator_history_digest(survivor->replicator, group.history.commit_index));
 }
 
 static void either_node_hands_over_within_two_heartbeats(void **state)
@@ -228,16 +230,19 @@ static void histories_are_compared_with_the_end_of_the_log(void **state)
         struct pair_history history;
         bool has_diverged;
     } rows[] = {
-        {"the same log", {10, 3, true, 1}, false},
-        {"a standby that is behind", {4, 2, false, 0}, false},
-        {"a later entry", {11, 3, true, 1}, true},
-        {"a later term", {9, 4, true, 1}, true},
-        {"the only voter", {9, 3, true, 0}, true},
-        {"another partner", {9, 3, true, 7}, true},
+        {"the same log", {.index = 10, .term = 3, .is_voter = true, .partner = 1}, false},
+        {"a standby that is behind",
+         {.index = 4, .term = 2, .is_voter = false, .partner = 0},
+         false},
+        {"a later entry", {.index = 11, .term = 3, .is_voter = true, .partner = 1}, true},
+        {"a later term", {.index = 9, .term = 4, .is_voter = true, .partner = 1}, true},
+        {"the only voter", {.index = 9, .term = 3, .is_voter = true, .partner = 0}, true},
+        {"another partner", {.index = 9, .term = 3, .is_voter = true, .partner = 7}, true},
     };
     const Store__PairTakeover takeover = {.last_index = 10, .last_term = 3, .survivor_id = 1};
     for (size_t i = 0; i < COUNT_OF(rows); i++)
-        if (pair_has_diverged(&rows[i].history, &takeover) != rows[i].has_diverged)
+        if (pair_has_diverged(&rows[i].history, &takeover, &(struct generations){0}, 0) !=
+            rows[i].has_diverged)
             fail_msg("%s", rows[i].name);
 }
 

@@ -194,10 +194,10 @@ static void the_missing_majority_is_named(void **state)
     nodes[1].silent_ms = nodes[2].silent_ms = 60000;
     cluster_health_judge(nodes, 3, false, &h);
     assert_string_equal(h.worst.text, "no quorum: 1 of 3 voters is up, changes are refused");
-    assert_string_equal(
-        h.worst.hint,
-        "restart: n2 n3; " SERVICES_PROPOSE_RECOVERY_HINT
-        ". Do the same if they log \"waiting to join again\", then run node join on them");
+    assert_string_equal(h.worst.hint,
+                        "restart: n2 n3; " SERVICES_PROPOSE_RECOVERY_HINT
+                        ". If they log \"waiting to join again\", do that on a full node, even "
+                        "a waiting one, then run node join on the others");
     assert_string_equal(h.nodes[1].why.hint, "restart n2; " SERVICES_PROPOSE_RECOVERY_HINT);
 
     nodes[1].is_up = nodes[2].is_up = false;

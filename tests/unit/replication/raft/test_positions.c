@@ -60,7 +60,7 @@ static void former_members_make_room(void **state)
 
 static void a_position_travels_with_any_message_or_alone(void **state)
 {
-    const struct positions_report sent = {{1, 2, 3}, {0, 4, 5}, {6, 7, 8}, 9, true};
+    const struct positions_report sent = {{1, 2, 3}, {0, 4, 5}, {6, 7, 8}, 9, true, {0}};
     (void)state;
     for (enum raft_rpc_kind kind = RAFT_RPC_READ_ASK; kind <= RAFT_RPC_POSITION; kind++) {
         CLEANUP(strbuf_done) struct strbuf wire = {0};
