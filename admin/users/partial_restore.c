@@ -50,6 +50,7 @@ struct partial {
     Store__HistoryRestore command;
     Admin__PartialRestore state; /* id 0: no restore is open */
     uint64_t refused;            /* messages and records that the applier has not added */
+    size_t imported_count;       /* of the step's imports */
     struct backup_copy copy;
     struct backup_extract extract;
     struct partial_subject subject;
@@ -269,6 +270,7 @@ static void partial_begin(struct rpc_call *call,
         .until_us = request->until_us ? request->until_us : UINT64_MAX,
         .lacks_erasures = request->backup->format <= LEVEL_IMPORTED_HISTORY,
         .now_us = monoclock_wall_us(),
+        .live_index = replica_applied(p->services->replica),
         .archive_days = settings.archive_days,
         .record_days = settings.compliance_days,
         .file_days = settings.upload_keep_days};
@@ -365,13 +367,40 @@ static void partial_read_rows(struct services_task *task)
     p->rc =
         p->copy.db ? backup_extract_next(&p->extract, &p->arena, &p->command) : ERR_PROTOCOL;
     p->state.is_over = p->rc == 0;
+    p->imported_count = 0;
+}
+
+static void partial_propose_rows(struct services_task *task);
+
+static void partial_import_applied(int rc, const Store__Result *result, void *arg)
+{
+    struct partial *p = arg;
+    const bool is_record = p->extract.imports[p->imported_count++]->imported->for_record;
+
+    if (rc < 0 && !services_propose_succeeded(p->call, rc, result)) {
+        partial_abandon(p);
+        return;
+    }
+    if (result->outcome == STORE__RESULT__OUTCOME__DONE)
+        ++*(is_record ? &p->state.records : &p->state.messages);
+    else if (result->outcome == STORE__RESULT__OUTCOME__DUPLICATE)
+        p->extract.present++;
+    else
+        p->refused++;
+    partial_propose_rows(&p->task);
 }
 
 static void partial_propose_rows(struct services_task *task)
 {
     struct partial *p = CONTAINER_OF(task, struct partial, task);
 
-    if (p->rc > 0 && p->command.n_messages + p->command.n_records + p->command.n_uploads > 0)
+    if (p->rc > 0 && p->imported_count < p->extract.import_count)
+        services_propose_silent(
+            p->services,
+            STORE_COMMAND(MESSAGE_PUT, message_put, p->extract.imports[p->imported_count]),
+            partial_import_applied, p);
+    else if (p->rc > 0 &&
+             p->command.n_messages + p->command.n_records + p->command.n_uploads > 0)
         services_propose_silent(p->services,
                                 STORE_COMMAND(HISTORY_RESTORE, history_restore, &p->command),
                                 partial_rows_applied, p);

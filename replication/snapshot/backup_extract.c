@@ -10,6 +10,7 @@
 #include "replication/read/read_backup.h"
 #include "replication/read/read_compliance.h"
 #include "replication/read/read_expiry.h"
+#include "replication/read/read_generations.h"
 #include "replication/read/read_history.h"
 #include "replication/read/read_identity.h"
 #include "replication/read/read_peer.h"
@@ -269,6 +270,124 @@ static void extract_files_of(struct extract_step *s, const Store__RestoredMessag
         extract_add_file(s, id, m->row->stamp_us);
 }
 
+/* ---- The other side of a divergence ----------------------------------------------------- */
+
+static Store__MessagePut *extract_import(struct extract_step *s, uint64_t index, uint64_t us)
+{
+    Store__MessagePut *put = arena_zeroed(s->arena, sizeof(*put));
+
+    store__message_put__init(put);
+    put->imported = arena_zeroed(s->arena, sizeof(*put->imported));
+    store__imported__init(put->imported);
+    put->imported->ordinal = (uint32_t)index; /* the same in a repeated restore */
+    put->class_ = STORE__MESSAGE_CLASS__KEEP;
+    put->original_us = us;
+    s->x->imports[s->x->import_count++] = put;
+    return put;
+}
+
+/* A machine that was set back with its memory diverges within a generation. */
+static bool extract_is_unshared(struct extract_step *s, uint64_t index,
+                                const Store__MessageRow *m)
+{
+    READ_OWNED Store__MessageRow *stored = NULL;
+
+    return index > s->x->shared_index ||
+           (extract_is(s, read_message(s->x->live, index, &stored)) &&
+            (strcmp(stored->from, m->from) != 0 || strcmp(stored->id, m->id) != 0));
+}
+
+/* Whether that party's archive should get the message. If so, replaces its address with the
+ * present one. An account that only the backup's side has made is found by its address. */
+static bool extract_import_side(struct extract_step *s, const Store__MessageRow *m,
+                                uint64_t index, struct span only, char **party)
+{
+    const struct backup_extract *x = s->x;
+    const struct span owner = address_bare_of(span_text(*party));
+    const uint64_t at = MIN(index, x->shared_index);
+    READ_OWNED Store__UserRow *user = NULL;
+    READ_OWNED Store__RoomRow *room = NULL;
+    CLEANUP(strbuf_done) struct strbuf address = {0};
+    struct span former = owner, now = owner;
+
+    keyspace_user_number(&s->key, KEYSPACE_GROUP, owner, index);
+    read_history_place(&s->key, read_history_placed_us(m));
+    if (!(span_is_none(only) || span_equal(only, owner)) ||
+        !extract_has(s, x->backup, KEYSPACE_ARCHIVE))
+        return false;
+    if (extract_is(s, read_backup_owner(x->backup, at, s->arena, &former)) &&
+        !extract_is(s, backup_extract_follow(x, at, s->arena, &now)))
+        return false;
+    if (!(extract_is(s, read_user(x->live, now, &user)) ||
+          (extract_is(s, read_room(x->live, now, &room)) && !room->host_peer)))
+        return false;
+    strbuf_printf(&address, "%.*s%s", SPAN_ARG(now), *party + owner.size);
+    *party = arena_text(s->arena, strbuf_span(&address));
+    return true;
+}
+
+static void extract_import_message(struct extract_step *s, Store__MessageRow *m, uint64_t index,
+                                   struct span only)
+{
+    struct backup_extract *x = s->x;
+    CLEANUP(strbuf_done) struct strbuf occupant = {0};
+    char *from = m->from, *to = m->to;
+    const bool is_to_self =
+        span_equal(address_bare_of(span_text(from)), address_bare_of(span_text(to)));
+    const bool for_sender = !m->room && extract_import_side(s, m, index, only, &from);
+    const bool for_recipient =
+        !is_to_self && !read_room_is_private(m) && extract_import_side(s, m, index, only, &to);
+
+    if (!for_sender && !for_recipient) {
+        x->ownerless += !m->is_bounced;
+        return;
+    }
+    if (m->is_retracted || extract_is_withdrawn(s, m, MIN(index, x->shared_index))) {
+        x->withdrawn++;
+        return;
+    }
+    Store__MessagePut *put = extract_import(s, index, m->sent_us ? m->sent_us : m->stamp_us);
+    put->from = from;
+    put->to = to;
+    put->kind = m->kind;
+    put->body = m->body;
+    put->id = m->id;
+    put->origin_id = m->origin_id;
+    put->lang = m->lang;
+    put->imported->for_sender = for_sender;
+    put->imported->for_recipient = for_recipient;
+    if (m->room) {
+        put->room = arena_text(s->arena, address_bare_of(span_text(to)));
+        strbuf_printf(&occupant, "%s/%s", put->room, m->room->nick);
+        put->to = arena_text(s->arena, strbuf_span(&occupant));
+    }
+    s->size += m->body.len;
+    extract_files_of(s, &(Store__RestoredMessage){.row = m});
+}
+
+/* The record's rows of uploads and downloads cannot be imported. */
+static void extract_import_record(struct extract_step *s, const Store__ComplianceRow *row,
+                                  uint64_t index)
+{
+    if (row->kind != STORE__COMPLIANCE_ROW__KIND__MESSAGE) {
+        s->x->ownerless++;
+        return;
+    }
+    Store__MessagePut *put =
+        extract_import(s, index, row->sent_us ? row->sent_us : row->stamp_us);
+    put->from = row->from;
+    put->to = row->to;
+    put->kind = row->type;
+    put->body = row->body;
+    put->id = row->id;
+    put->lang = row->lang;
+    put->imported->for_record = true;
+    put->imported->former_room = row->room;
+    s->size += row->body.len;
+}
+
+/* ---- Rows ------------------------------------------------------------------------------- */
+
 /* only: the one archive that is restored, or SPAN_NONE. */
 static void extract_message(struct extract_step *s, uint64_t index, struct span value,
                             struct span only)
@@ -278,6 +397,10 @@ static void extract_message(struct extract_step *s, uint64_t index, struct span 
 
     if (!row || !extract_is_in_span(x, row->stamp_us))
         return;
+    if (extract_is_unshared(s, index, row)) {
+        extract_import_message(s, row, index, only);
+        return;
+    }
     const struct span from = address_bare_of(span_text(row->from));
     const struct span to =
         address_bare_of(span_text(read_room_is_private(row) ? row->room->only_user : row->to));
@@ -344,6 +467,10 @@ static void extract_record(struct extract_step *s, struct span key, struct span 
          i++)
         extract_add_file(s, span_text(row->files[i]->id), UINT64_MAX);
     x->expiring += us < read_expiry_before_us(x->now_us, x->record_days);
+    if (keyspace_head_u64(key) > x->shared_index) {
+        extract_import_record(s, row, keyspace_head_u64(key));
+        return;
+    }
     if (extract_is(s, statedb_get(x->live, KEYSPACE_COMPLIANCE, key, &s->value))) {
         x->present++;
         return;
@@ -398,10 +525,12 @@ int backup_extract_next(struct backup_extract *x, struct arena *arena,
 
     store__history_restore__init(c);
     strbuf_clear(&x->new_files);
+    x->import_count = 0;
     if (!pass.take)
         return 0;
     c->messages = arena_zeroed(arena, EXTRACT_ROWS_MAX * sizeof(void *));
     c->records = arena_zeroed(arena, EXTRACT_ROWS_MAX * sizeof(void *));
+    x->imports = arena_zeroed(arena, EXTRACT_ROWS_MAX * sizeof(void *));
     c->uploads = arena_zeroed(arena, EXTRACT_ROWS_MAX * sizeof(void *));
     if (x->cursor.size == 0)
         strbuf_add(&x->cursor, strbuf_span(&bound));
@@ -412,7 +541,7 @@ int backup_extract_next(struct backup_extract *x, struct arena *arena,
     for (size_t looks = 0;
          s.rc == 0 && x->cursor.size == 0 && statedb_scan_next(scan, &key, &value); looks++) {
         if (looks == EXTRACT_LOOKS_MAX || s.size + x->new_files.size >= EXTRACT_BYTES_MAX ||
-            c->n_messages + c->n_records + c->n_uploads == EXTRACT_ROWS_MAX)
+            c->n_messages + c->n_records + c->n_uploads + x->import_count == EXTRACT_ROWS_MAX)
             strbuf_add(&x->cursor, key);
         else
             pass.take(&s, key, value);
@@ -424,15 +553,29 @@ int backup_extract_next(struct backup_extract *x, struct arena *arena,
     return s.rc < 0 ? s.rc : 1;
 }
 
+/* Without generations, the backup counts as an earlier state of the same log. */
+static int extract_find_shared(struct backup_extract *x)
+{
+    CLEANUP(generations_done) struct generations backup = {0}, live = {0};
+    int rc = read_generations(x->backup, &backup);
+
+    if (rc == 0)
+        rc = read_generations(x->live, &live);
+    x->shared_index = generations_last_shared(&backup, x->last_index, &live,
+                                              x->live_index ? x->live_index : UINT64_MAX);
+    return rc;
+}
+
 int backup_extract_begin(struct backup_extract *x, uint64_t last_index)
 {
     const struct read_archive_query all = {.with = SPAN_NONE, .shows_hidden = true};
 
     x->last_index = last_index;
     x->total = 2 * last_index;
-    if (span_is_none(x->owner))
-        return 0;
-    int rc = read_address_own(x->backup, x->owner, &x->arena, &x->periods);
+    int rc = extract_find_shared(x);
+    if (rc < 0 || span_is_none(x->owner))
+        return rc;
+    rc = read_address_own(x->backup, x->owner, &x->arena, &x->periods);
     if (rc >= 0)
         rc = read_identity(x->backup, x->owner, &x->arena, &x->account);
     return rc < 0 ? rc : read_archive_count(x->backup, x->owner, &all, UINT64_MAX, &x->total);

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Reads one archive, or a span of time, from a backup's state, and builds the commands that add
  * what the running state lacks (apply_backup.h). Both states must come from the same log.
+ * If they have diverged, the messages that only the backup's side has stored are imported at
+ * the place of their time (apply_import.h), because their indexes mean something else here.
  *
  * Blocks on the disk. Errors as in read.h. Threads: any, one at a time. */
 #pragma once
@@ -13,7 +15,7 @@ struct backup_extract {
     struct span owner; /* a user or a room of the backup; SPAN_NONE: all, and the record */
     uint64_t since_us, until_us; /* since_us <= time < until_us */
     bool lacks_erasures;         /* the backup is older than the notes of erasures */
-    uint64_t now_us;
+    uint64_t now_us, live_index; /* live_index 0: not known */
     uint32_t archive_days, record_days, file_days; /* today's retention; 0: forever */
 
     uint64_t done, total; /* the progress, in no fixed unit */
@@ -25,6 +27,10 @@ struct backup_extract {
     struct hashmap files;    /* the IDs of the uploads that belong to the selection */
     struct strbuf new_files; /* those that the last call found, without separators */
 
+    Store__MessagePut **imports; /* of the last call, in its arena; one command each */
+    size_t import_count;
+
+    uint64_t shared_index; /* the last entry that both states can have */
     struct arena arena;
     struct read_address_periods periods;
     char *account;
