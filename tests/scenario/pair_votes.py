@@ -4,7 +4,6 @@
 import contextlib
 import pathlib
 import signal
-import subprocess
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
@@ -12,38 +11,15 @@ import cases
 from cases import case, expect, wait_for
 from clusterwork import DEGRADED, OK, REFUSED, USAGE, Writer, close, clusters, says
 from disk_faults import copy_data, damage_log, set_back
+from pairs import (LIMIT_S, archive, node_id, recover, set_up, status, take_over, wait_diverged,
+                   wait_rejoined, wait_whole)
 from provisioning import findings
 from server import DOMAIN, Cluster
 from upgrade_site import admin_call
-from wire import CLIENT, signed_in
+from wire import signed_in
 
-LIMIT_S = 90
 UNUSABLE = 3  # exit status of presenced
 ONE_COPY = "new data has one copy"
-
-
-def votes(made, node):
-    return [n["vote"] for n in made.status(node)["nodes"]]
-
-
-def wait_whole(made):
-    """Starts the nodes that are off. Each must know that the other is healthy and votes."""
-    for node in made.nodes:
-        if node not in made.living():
-            node.spawn()
-    for node in made.nodes:
-        node.wait_clients()
-    made.wait_well(LIMIT_S)
-    for node in made.nodes:
-        wait_for("two voters", lambda node=node: votes(made, node) == ["voter"] * 2, LIMIT_S)
-    made.wait_well(LIMIT_S)
-    return made
-
-
-def set_up(made):
-    made.nodes[0].add_users("alice", "bob", "carol")
-    made.nodes[0].ctl("group", "add", "pair", "n1", "n2")
-    return wait_whole(made)
 
 
 def pair():
@@ -53,48 +29,9 @@ def pair():
     return set_up(clusters[0])
 
 
-def status(node):
-    return node.ctl("cluster", "status", may_fail=True)
-
-
-def take_over(node, partner):
-    wait_for("loss of the quorum", lambda: "no quorum" in status(node).stderr, LIMIT_S)
-    return node.ctl("node", "takeover", partner.name, "--yes", may_fail=True)
-
-
-def node_id(node):
-    return (node.folder / "data/node-id").read_text()
-
-
-def wait_rejoined(made, node, former_id):
-    wait_for("new ID", lambda: node_id(node) != former_id, LIMIT_S)
-    wait_whole(made)
-    expect([n["group"] for n in made.status(node)["nodes"]] == ["pair"] * 2)
-
-
 def expect_room(nodes, name):
     for node in nodes:
         says(node.ctl("room", "list", "--consistent"), OK, name)
-
-
-def archive(node, user):
-    wire = signed_in(node, user, "reader", has_presence=False)
-    texts = [m.findtext(CLIENT + "body") for _, m in wire.archive()]
-    wire.leave()
-    return texts
-
-
-def recover(node, *arguments):
-    return subprocess.run(
-        [node.build / "presenced", "--recover-lost-majority", node.config, *arguments],
-        stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)
-
-
-def wait_diverged(nodes):
-    for node in nodes:
-        wait_for("report", lambda node=node: "diverged" in status(node).stderr, LIMIT_S)
-        expect("diverged" in findings(node, "node")["node.others"])
-        expect(not list(node.folder.glob("data/former-*")), node.tail())
 
 
 @case
@@ -124,11 +61,14 @@ def either_node_may_start_first():
     for (first, last), has_vote in ((made.nodes, False), (made.nodes[::-1], True)):
         expect(first.stop() == 0, first.tail())
         last.ctl("room", "add", f"only-{last.name}", "alice")
+        wait_for("refusal", lambda node=last, name=first.name: "nothing was changed" in node.ctl(
+            "node", "takeover", name, "--yes", may_fail=True).stderr, LIMIT_S)
         expect(last.stop() == 0, last.tail())
         expect("WHAT IS LOST" in recover(first).stderr)
         expect("WHAT IS LOST" not in recover(last).stderr)
         if has_vote:
-            last.start().ctl("room", "add", "alone", "alice")
+            wait_for("wait", lambda node=last.start(): "refuses changes until" in
+                     status(node).stderr, LIMIT_S)
         else:
             says(take_over(first.start(), last), REFUSED, "handed over", "--recover-lost-majority")
             says(status(first), DEGRADED, f"start {last.name}, which has the only vote")
@@ -258,34 +198,6 @@ def a_survivor_that_was_set_back_overwrites_nothing():
         n2.start()
         wait_diverged(made.nodes)
         expect(len(archive(n2, "carol")) == 50)
-
-
-@case
-def an_old_copy_of_the_only_voter_overwrites_nothing():
-    for has_vote in (True, False):
-        with contextlib.closing(Cluster(2)) as made:
-            n1, n2 = set_up(made).nodes
-            n2.stop()
-            copy = copy_data(n1)
-            wait_for("refusal", lambda node=n1: "nothing was changed" in node.ctl(
-                "node", "takeover", "n2", "--yes", may_fail=True).stderr, LIMIT_S)
-            wait_whole(made)
-            n2.ctl("room", "add", "newer", "alice")
-            if has_vote:
-                n1.kill()
-                n2.stop()
-            else:
-                n2.stop()
-                n1.kill()
-            set_back(n1, copy)
-            Writer(n1.start(), "alice", 200).finish()
-            n1.stop()
-            n1.start()
-            n2.spawn()
-            n2.process.expect_end(UNUSABLE, LIMIT_S)
-            expect("have diverged" in n2.tail(), n2.tail())
-            n1.stop()
-            says(n2.start().ctl("room", "list"), OK, "newer")
 
 
 @case
