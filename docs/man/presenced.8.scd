@@ -11,6 +11,7 @@ presenced - instant messaging and presence server
 *presenced* --print-config _FILE_++
 *presenced* --recover-lost-majority _FILE_ [--before _ENTRY_] [--confirm _DOMAIN_]++
 *presenced* --salvage _FILE_++
+*presenced* --confirm-move _FILE_++
 *presenced* --verify-table _TABLE_++
 *presenced* --version
 
@@ -52,6 +53,11 @@ Everything that is not in the node file is a cluster setting; see *presencectl*(
 	Replace the damaged state of a stopped node with its readable rows, list what is lost, and
 	keep the original. Only for a state of which no node has an intact copy. If the Raft log is
 	lost, begin a new one from the state instead.
+
+*--confirm-move* _FILE_
+	Lets a node whose Raft log is lost or outdated take its member's place from
+	a new address. A node to which the member's host name resolves needs no
+	confirmation.
 
 *--verify-table* _TABLE_
 	Verify the checksums of one _.sst_ file. The exit status is 3 if it is damaged.
