@@ -119,11 +119,13 @@ void resumption_continue(struct session *s)
         resumption_complete(s);
 }
 
+/* The session has ended while the request waited. After a temporary refusal, the next request
+ * or the bind stores the client's h, so the messages that it counts are not sent again. */
 void resumption_failed(struct session *s)
 {
     struct session_request *r = s->resume;
     s->resume = NULL;
-    claim_answer_resume(r, SESSION_RESUME_UNKNOWN, NULL, 0);
+    claim_answer_resume(r, SESSION_RESUME_BUSY, NULL, 0);
 }
 
 /* The claim was applied. It deleted the inbox rows of the send marks up to h, and dropped the
@@ -167,7 +169,7 @@ static void resumption_claimed(struct session_request *r)
         s->may_have_moved = s->is_resume_refused = false;
     }
     if (s->is_ending) {
-        claim_answer_resume(r, SESSION_RESUME_UNKNOWN, NULL, 0);
+        claim_answer_resume(r, SESSION_RESUME_BUSY, NULL, 0);
         session_teardown_settle(s);
         return;
     }
