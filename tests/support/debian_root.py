@@ -4,6 +4,7 @@ uses the host's Debian mirror, npm registry and certificate authorities.
 
 If CCACHE_DIR is set, builds in the system use that cache. PRESENCED_KEEP=1 keeps its files.
 """
+import contextlib
 import os
 import shutil
 import signal
@@ -15,6 +16,7 @@ from cases import Unsupported, expect, wait_for
 
 COMMAND_LIMIT_S = 3000
 BOOT_LIMIT_S = 180
+CLEANUP_LIMIT_S = 60
 HOST_CAS = "/run/host-certificates.crt"
 # The system sees one new control group as the whole tree, whatever the host's layout is.
 ENTER_GROUP = """echo $$ >"$0/cgroup.procs" &&
@@ -26,12 +28,29 @@ ENTER_GROUP = """echo $$ >"$0/cgroup.procs" &&
 """
 
 
-def host(*command, **options):
-    """Runs a command on the host; returns its output."""
-    done = subprocess.run([*map(str, command)], text=True, stdout=subprocess.PIPE,
-                          stderr=subprocess.STDOUT, timeout=COMMAND_LIMIT_S, check=False, **options)
-    expect(done.returncode == 0, *command, "ended with", done.returncode, done.stdout[-4000:])
-    return done.stdout
+def descendants(parent):
+    found = subprocess.run(["pgrep", "-P", str(parent)], capture_output=True, check=False).stdout
+    return [pid for one in map(int, found.split()) for pid in (one, *descendants(one))]
+
+
+def host(*command, input=None, **options):
+    """Runs a command on the host; returns its output. A time-out also ends the command's
+    descendants, or a build would slow down the next case."""
+    with subprocess.Popen([*map(str, command)], text=True, stdout=subprocess.PIPE,
+                          stdin=None if input is None else subprocess.PIPE,
+                          stderr=subprocess.STDOUT, **options) as process:
+        try:
+            output = process.communicate(input, COMMAND_LIMIT_S)[0]
+        except subprocess.TimeoutExpired:
+            for pid in descendants(process.pid):
+                with contextlib.suppress(ProcessLookupError):
+                    os.kill(pid, signal.SIGKILL)
+            with contextlib.suppress(subprocess.TimeoutExpired):
+                process.wait(CLEANUP_LIMIT_S)  # a script now fails, and removes its files
+            process.kill()
+            raise
+    expect(process.returncode == 0, *command, "ended with", process.returncode, output[-4000:])
+    return output
 
 
 def mirror(label):
