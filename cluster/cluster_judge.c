@@ -106,6 +106,12 @@ void cluster_judge_state_history(struct cluster *c)
     links_set_history(c->links, &stated);
     for (size_t i = 0; i < group->diverged_count; i++)
         cluster_note_diverged(c, group->diverged[i].node_id, group->diverged[i].boot_id);
+    for (size_t i = 0; i < c->view.sighting_count; i++) {
+        const struct node_view_sighting *seen = &c->view.sightings[i];
+        if (seen->has_diverged &&
+            node_view_has_left(&c->view, replica_view(c->replica), seen->id))
+            node_view_forget_diverged(&c->view, seen->id);
+    }
 }
 
 /* It may have taken over since its Hello. */

@@ -5,6 +5,7 @@
 #include "replication/log/raftdb.h"
 #include "replication/raft/command.h"
 #include "replication/raft/consensus_boot.h"
+#include "replication/read/read.h"
 #include "replication/read/read_generations.h"
 #include "replication/startup_image.h"
 #include "replication/state/statedb.h"
@@ -17,6 +18,7 @@ struct former_log {
     struct statedb *statedb;
     struct generations generations;
     uint64_t index;     /* the last entry that a client may have been told about */
+    bool is_whole;      /* all of it could be read */
     bool is_only_voter; /* of a pair */
 };
 
@@ -41,8 +43,9 @@ static void former_read_log(struct former_log *f, uint64_t node_id)
     f->is_only_voter = members.count == 2 && membership_voter_count(&members) == 1 &&
                        membership_is_voter(&members, node_id);
     const uint64_t end = image.boot.start_index + image.boot.entry_count;
-    for (uint64_t index = f->index + 1;
-         index < end && raftdb_read(f->raftdb, index, &buffer, &record) == 0; index++) {
+    for (uint64_t index = f->index + 1; index < end; index++) {
+        if (raftdb_read(f->raftdb, index, &buffer, &record) < 0)
+            return;
         const struct consensus_entry e = {record.term, (enum consensus_entry_type)record.type,
                                           record.payload};
         struct command_header header;
@@ -52,6 +55,7 @@ static void former_read_log(struct former_log *f, uint64_t node_id)
             header.proposer_node != 0)
             f->index = index;
     }
+    f->is_whole = true;
 }
 
 static void former_read(struct former_log *f, const char *dir, uint64_t node_id,
@@ -84,6 +88,11 @@ bool former_log_is_needed(const char *dir, uint64_t node_id, const char *node_na
     if (cluster.count == 0)
         return false;
     former_read(&f, dir, node_id, node_name);
+    /* Without a takeover, a quorum of the other nodes has had every committed entry. */
+    READ_OWNED Store__NodeRow *row = NULL;
+    if (!f.is_whole && (f.raftdb || f.statedb) && read_node(live, node_id, &row) == 1 &&
+        row->takeover)
+        return true;
     const enum generations_answer answer = generations_compare(
         &cluster, live_index, f.index, generations_number_at(&f.generations, f.index));
     /* An only voter that was set back with its memory commits within its old generation. */

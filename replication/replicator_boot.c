@@ -54,6 +54,11 @@ static int boot_start(struct replicator *r, struct strbuf *why)
         (struct positions_mark){.boot_id = r->boot_id,
                                 .term = image.boot.term,
                                 .index = image.boot.start_index + image.boot.entry_count - 1};
+    if (r->positions.committed >
+        consensus_last(r->consensus)) { /* a recovery has cut the log */
+        r->positions.committed = consensus_last(r->consensus);
+        r->positions.is_changed = true;
+    }
     replicator_history_load(r);
     replicator_carry_out(r, &update);
     if (r->is_failed) {

@@ -221,8 +221,8 @@ static void check_disk_former(struct check_report *c)
             node_file_read(path.data, "keep", &reason, &why) == 1)
             check_report_add(
                 c, "disk.former", WARN,
-                "delete them, unless a node was set back or data is missing; see "
-                "\"Kept files\" in the manual's pair.md",
+                "delete them, unless the other node was started from old data, or messages are "
+                "missing; see \"Kept files\" in the manual's pair.md",
                 "old databases are kept in %s: %.*s", path.data,
                 SPAN_ARG(span_of(reason.data, strcspn(strbuf_span(&reason).ptr, "\n"))));
     }

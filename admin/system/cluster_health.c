@@ -78,7 +78,7 @@ static bool judge_has_diverged(const struct cluster_node *node)
 static void judge_diverged(const struct cluster_node *node, struct cluster_health_node *ret)
 {
     ret->state = node->is_self ? CLUSTER_HEALTH_DEGRADED : CLUSTER_HEALTH_DOWN;
-    word_set(ret->why.text, "it and %s have diverged, and %s",
+    word_set(ret->why.text, "diverged from %s; %s",
              node->is_self ? "a node that it does not know" : "this node",
              node->has_diverged ? "both keep their data"
                                 : "their states have different hashes");
@@ -195,17 +195,29 @@ static void judge_wait(const struct cluster_node *self, const struct cluster_nod
     word_set(ret->hint, "on %s, run: presencectl node takeover %s", newer, old);
 }
 
+/* Returns false if this node does not wait. A third node may be about to join. */
+static bool judge_waiting(const struct cluster_node *nodes, size_t count,
+                          struct cluster_health *h)
+{
+    const struct cluster_node *self = NULL, *partner = NULL;
+    for (const struct cluster_node *node = nodes; node < nodes + count; node++)
+        if (node->is_self)
+            self = node;
+        else if (node->is_member)
+            partner = node;
+    if (!self || !partner || self->report.pair_wait == PAIR_WAIT_NONE)
+        return false;
+    judge_wait(self, partner, &h->worst);
+    h->nodes[partner - nodes].can_take_over = self->report.pair_wait != PAIR_WAIT_BEHIND;
+    word_set(h->nodes[partner - nodes].why.hint, "%s", h->worst.hint);
+    return true;
+}
+
 /* A pair without a quorum has remedies of its own. Returns false if none applies. */
 static bool judge_partner(const struct cluster_node nodes[2], struct cluster_health *h)
 {
     const size_t at = nodes[0].is_self;
     const struct cluster_node *partner = &nodes[at], *self = &nodes[1 - at];
-    if (self->report.pair_wait != PAIR_WAIT_NONE) {
-        judge_wait(self, partner, &h->worst);
-        h->nodes[at].can_take_over = self->report.pair_wait != PAIR_WAIT_BEHIND;
-        word_set(h->nodes[at].why.hint, "%s", h->worst.hint);
-        return true;
-    }
     if (self->is_witness || observed_state_answers(partner) || judge_is_impaired(partner))
         return false;
     h->nodes[at].can_take_over = self->is_voter;
@@ -242,7 +254,7 @@ static void judge_no_leader(const struct cluster_node *nodes, size_t count,
                                      size ? " " : "", nodes[i].name);
     word_set(h->worst.text, "no quorum: %zu of %zu voters %s up, changes are refused",
              h->voters_up, h->voter_count, h->voters_up == 1 ? "is" : "are");
-    if (count == 2 && judge_partner(nodes, h))
+    if (judge_waiting(nodes, count, h) || (count == 2 && judge_partner(nodes, h)))
         return;
     word_set(h->worst.hint,
              "restart: %s; " SERVICES_PROPOSE_RECOVERY_HINT
@@ -356,7 +368,8 @@ static bool judge_groups(const struct cluster_node *nodes, size_t count,
 static bool judge_copies(const struct cluster_node *nodes, size_t count,
                          struct cluster_health *h)
 {
-    if (count != 2 || h->voter_count != 1 || nodes[0].is_removed || nodes[1].is_removed)
+    if (count != 2 || h->voter_count != 1 || nodes[0].is_removed || nodes[1].is_removed ||
+        nodes[0].has_diverged || nodes[1].has_diverged)
         return false;
     const size_t at = nodes[0].is_voter;
     const bool is_away = !observed_state_answers(&nodes[at]);

@@ -10,6 +10,7 @@
 #include "cluster/services/object/object_rpc.h"
 #include "replication/raft/command.h"
 #include "replication/read/read_history.h"
+#include "replication/snapshot/backup_rows.h"
 #include "replication/state/statedb.h"
 
 enum {
@@ -102,7 +103,7 @@ static struct span subject_former_address(struct partial_subject *s,
     DIRECTORY_USER_EACH (user, x->backup, SPAN(""), NULL) {
         CLEANUP(arena_done) struct arena arena = {0};
         struct span now = span_text(user->address);
-        const int rc = exists ? backup_extract_follow(x, index, &arena, &now)
+        const int rc = exists ? backup_rows_follow(x, index, &arena, &now)
                               : read_address_now(x->live, index, &arena, &now);
         if (wanted && rc == 1 && span_is(now, wanted))
             return arena_copy(&s->arena, span_text(user->address));
@@ -132,7 +133,7 @@ bool partial_subject_find(struct partial_subject *s, struct statedb *backup,
                                  s->name);
     row->removed_us = s->backup_us;
     struct span now = span_text(row->periods[0]->address);
-    rc = backup_extract_follow(x, row->periods[0]->after + 1, &s->arena, &now);
+    rc = backup_rows_follow(x, row->periods[0]->after + 1, &s->arena, &now);
     if (rc < 0)
         return object_value_fail(ret_error, RPC_STATUS_UNAVAILABLE, NULL,
                                  "the store cannot be read");

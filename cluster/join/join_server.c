@@ -315,11 +315,11 @@ static bool join_server_is_in_place(struct rpc_call *call, const Link__JoinReque
     for (size_t i = 0; !is_in_place && i < request->n_local_addresses; i++)
         is_in_place = join_server_is_member_at(context, row, request->local_addresses[i]);
     if (!is_in_place)
-        rpc_call_fail(
-            call, RPC_STATUS_PERMISSION_DENIED, JOIN_SERVER_MOVED_HINT,
-            "%s is not at %.45s, so this may be a clone; if it is not, run: presenced "
-            "--confirm-move NODE.yaml",
-            row->name, call->caller.address);
+        rpc_call_fail(call, RPC_STATUS_PERMISSION_DENIED, JOIN_SERVER_MOVED_HINT,
+                      "%s has not had the address %.45s, so this may be a clone; if it is not, "
+                      "run: presenced "
+                      "--confirm-move NODE.yaml",
+                      row->name, request->addresses[0]);
     return is_in_place;
 }
 

@@ -47,8 +47,3 @@ void backup_extract_done(struct backup_extract *x);
  * or 0 if nothing was left. */
 int backup_extract_next(struct backup_extract *x, struct arena *arena,
                         Store__HistoryRestore *ret_command);
-
-/* Whether the user or room that had an address at an index of the backup exists in both states.
- * If so, returns 1 and replaces the address with the present one. */
-int backup_extract_follow(const struct backup_extract *x, uint64_t index, struct arena *arena,
-                          struct span *address);

@@ -106,10 +106,29 @@ def the_messages_of_a_diverged_node_return_by_a_restore():
         n1.forget_all()
         (n1.folder / "data/spool").write_bytes(spool)
         wait_rejoined(made, n1.join(n2), former_id)
+        expect("diverged" not in status(n2).stderr)
         for _ in range(2):
             n2.ctl("backup", "restore", *source, "--since", "2020-01-01")
             expect_archives(made.nodes, texts)
             expect(sorted(archive(n2, "alice")) == sorted(texts))
+
+
+@case
+def a_restore_from_the_other_side_respects_purges_and_copies():
+    with reverted_pair("n1") as (made, _):
+        n1, n2 = made.nodes
+        spooled = write(n2.start(), 3, "spooled")
+        n2.stop()
+        copy = copy_data(n2)
+        says(take_over(n2.start(), n1), OK)
+        lost = write(n2, 5, "lost")
+        source = back_up(n2)
+        set_back(n2, copy)
+        says(take_over(n2.start(), n1), OK)
+        n2.ctl("archive", "purge", "alice", "--erase", "--yes")
+        n2.ctl("backup", "restore", *source, "--since", "2020-01-01")
+        expect_archives([n2], spooled + lost)
+        expect(archive(n2, "alice") == [])
 
 
 @case

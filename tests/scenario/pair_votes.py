@@ -67,7 +67,8 @@ def either_node_may_start_first():
         expect("WHAT IS LOST" in recover(first).stderr)
         expect("WHAT IS LOST" not in recover(last).stderr)
         if has_vote:
-            wait_for("wait", lambda node=last.start(): "refuses changes until" in
+            last.start()
+            wait_for("wait", lambda node=last: "refuses changes until" in
                      status(node).stderr, LIMIT_S)
         else:
             says(take_over(first.start(), last), REFUSED, "handed over", "--recover-lost-majority")

@@ -331,7 +331,7 @@ static int cli_node_take_over(struct cli_command *command)
 {
     const char *name = command->args[0];
     int exit_code =
-        cli_command_confirm(command, "continuing without the switched-off node", name);
+        cli_command_confirm(command, "continuing without the data of the node", name);
     if (exit_code != CLI_EXIT_OK)
         return exit_code;
     Admin__TakeOverNodeRequest request = ADMIN__TAKE_OVER_NODE_REQUEST__INIT;
@@ -341,8 +341,8 @@ static int cli_node_take_over(struct cli_command *command)
     Admin__TakeOverNodeResponse *answer =
         CLI_CALL(command, NodeService_TakeOver, &request, &exit_code);
     if (answer && !cli_command_print(command, answer))
-        (void)printf("%s has full service; new data has one copy until you start %s, which "
-                     "returns by itself\n",
+        (void)printf("%s has full service; new data has one copy until %s runs, and has "
+                     "joined again by itself\n",
                      answer->node_name, name);
     return exit_code;
 }

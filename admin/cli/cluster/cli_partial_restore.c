@@ -144,9 +144,10 @@ static void partial_print(const struct partial_run *r)
     if (s->warning[0])
         cli_output_error(NULL, "warning: %s", s->warning);
     if (s->ownerless > 0)
-        cli_output_error("restore each with --user or --room",
-                         "warning: %" PRIu64 " messages belong to users or rooms that are gone",
-                         s->ownerless);
+        cli_output_error(
+            "restore each with --user or --room; create one that only a diverged node had",
+            "warning: %" PRIu64 " messages belong to users or rooms that are gone",
+            s->ownerless);
     if (s->files > 0 && !r->target)
         cli_output_error(
             "if they are gone, copy them back into uploads/",

@@ -119,8 +119,7 @@ void resumption_continue(struct session *s)
         resumption_complete(s);
 }
 
-/* The session has ended while the request waited. After a temporary refusal, the next request
- * or the bind stores the client's h, so the messages that it counts are not sent again. */
+/* The refusal is temporary, so that the next request or the bind stores the client's h. */
 void resumption_failed(struct session *s)
 {
     struct session_request *r = s->resume;

@@ -2,6 +2,7 @@
 /* Nodes that were set back. Worlds are deterministic, so one that stops early is a snapshot of
  * another, with memory and clock. Restarting its node makes it a cold one. */
 #include "replication/former_log.h"
+#include "replication/recovery.h"
 #include "replication/replicator_core.h"
 #include "tests/support/replicatorworld.h"
 
@@ -211,6 +212,32 @@ static void the_files_of_an_old_voter_are_not_needed(void **state)
                                       statedb_index(partner->statedb)));
 }
 
+/* Otherwise the node would call later entries committed, and their leader set back. */
+static void a_recovery_that_drops_entries_lowers_the_stored_commit_index(void **state)
+{
+    (void)state;
+    Store__ClusterInit init = STORE__CLUSTER_INIT__INIT;
+    struct recovery *recovery = NULL;
+    struct strbuf why = {0};
+    struct call call = {.order = 0};
+    take_snapshot(false);
+    init.cluster_id = (ProtobufCBinaryData){16, UNCONST("0123456789abcdef")};
+    init.domain = init.node_name = UNCONST("n");
+    init.node_id = 1;
+    propose_command(partner, &call, STORE_COMMAND(CLUSTER_INIT, cluster_init, &init));
+    revert(100);
+    release(&call, 1);
+    const uint64_t before = last_index(partner) - 50;
+    node_kill(partner);
+    assert_int_equal(recovery_open(&partner->config, before, &recovery, &why), 0);
+    assert_int_equal(recovery_commit(recovery, &why), 0);
+    recovery_close(recovery);
+    node_start(original, 2, false, 1001);
+    world_pass(original, ELECTION_MS);
+    assert_int_equal(partner->replicator->positions.committed, last_index(partner));
+    strbuf_done(&why);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_teardown(name, end_worlds)
@@ -223,6 +250,7 @@ int main(void)
         TEST(an_only_voter_with_memory_diverges_behind_its_partner),
         TEST(a_leader_with_memory_sends_no_other_entries),
         TEST(the_files_of_an_old_voter_are_not_needed),
+        TEST(a_recovery_that_drops_entries_lowers_the_stored_commit_index),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
