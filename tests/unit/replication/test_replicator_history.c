@@ -224,12 +224,14 @@ static void a_recovery_that_drops_entries_lowers_the_stored_commit_index(void **
     init.cluster_id = (ProtobufCBinaryData){16, UNCONST("0123456789abcdef")};
     init.domain = init.node_name = UNCONST("n");
     init.node_id = 1;
-    propose_command(partner, &call, STORE_COMMAND(CLUSTER_INIT, cluster_init, &init));
+    propose_command(&original->nodes[0], &call,
+                    STORE_COMMAND(CLUSTER_INIT, cluster_init, &init));
     revert(100);
     release(&call, 1);
     const uint64_t before = last_index(partner) - 50;
     node_kill(partner);
-    assert_int_equal(recovery_open(&partner->config, before, &recovery, &why), 0);
+    if (recovery_open(&partner->config, before, &recovery, &why) < 0)
+        fail_msg("%s", why.data);
     assert_int_equal(recovery_commit(recovery, &why), 0);
     recovery_close(recovery);
     node_start(original, 2, false, 1001);
