@@ -10,7 +10,10 @@
 #include "base/util/err.h"
 #include "base/util/utf8.h"
 
-enum { CHARSET_SAMPLE_MAX = 12 }; /* bytes shown in an error message */
+enum {
+    CHARSET_SAMPLE_MAX = 12,         /* bytes shown in an error message */
+    CHARSET_WESTERN_LETTERS_MAX = 3, /* non-ASCII letters in a row */
+};
 
 static const struct charset_signature {
     struct span prefix;
@@ -114,6 +117,20 @@ static bool charset_is_western(struct span bytes)
                 return false;
     }
     return true;
+}
+
+bool charset_may_be_western(struct span bytes)
+{
+    size_t end = 0, valid_count = 0, invalid_count = 0;
+    for (struct span run; (run = charset_next_run(bytes, &end)).size > 0;) {
+        size_t letter_count = 0;
+        for (size_t i = 0; i < run.size; i++)
+            letter_count += (uint8_t)run.ptr[i] >= 0xc0;
+        if (letter_count > CHARSET_WESTERN_LETTERS_MAX)
+            return false;
+        ++*(utf8_is_valid(run) ? &valid_count : &invalid_count);
+    }
+    return invalid_count > valid_count; /* a letter and a quotation mark can be valid UTF-8 */
 }
 
 static void charset_explain(struct span bytes, struct strbuf *why)

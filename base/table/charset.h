@@ -2,6 +2,8 @@
 /* Converts a text file to UTF-8. One encoding is chosen for the whole file. */
 #pragma once
 
+#include <stdbool.h>
+
 #include "base/util/strbuf.h"
 
 /* The encoding is, in this order: that of a byte order mark; `encoding` (an iconv name, or
@@ -13,3 +15,7 @@
  * shows how the first doubtful line reads in common code pages. */
 int charset_to_utf8(struct span bytes, const char *encoding, struct strbuf *out,
                     struct strbuf *why);
+
+/* A looser test for Windows-1252, for text whose author cannot be asked: most of its non-ASCII
+ * parts are not UTF-8, and none is as long as a word of another script. */
+bool charset_may_be_western(struct span bytes);

@@ -173,7 +173,9 @@ json_t *webhook_body_load(struct span body, struct strbuf *why)
         strbuf_add_text(why, "the body is empty");
         return NULL;
     }
-    if (charset_to_utf8(body, NULL, &converted, &doubt) >= 0)
+    if (charset_to_utf8(body, NULL, &converted, &doubt) >= 0 ||
+        (converted.size == 0 && charset_may_be_western(body) &&
+         charset_to_utf8(body, "CP1252", &converted, &doubt) >= 0))
         body = strbuf_span(&converted);
     if (!body_repair(body, &repaired)) {
         strbuf_add_text(why, "the body has more than 400,000 JSON values");
