@@ -12,6 +12,7 @@
  * version show. Fields that only the reply has are removed, and named in the warning. */
 void rest_echo_convert(const struct rpc_method *method, json_t *body, struct strbuf *warning);
 
-/* Whether a body has the address of the room that the path gives by its short name. */
+/* Whether a body has the address of the room that the path gives by its short name. The
+ * domain is left to the method, which refuses all but that of this cluster's rooms. */
 bool rest_echo_is_address_of(const ProtobufCFieldDescriptor *field, const json_t *value,
                              struct span name);

@@ -258,6 +258,10 @@ def replies_can_be_written_back():
     expect("read-only and ignored: name," in changed["notice"], changed)
     call("PATCH", "/v1/rooms/ops", room, 409)
     call("PATCH", "/v1/rooms/op", changed, 400)
+    ban = {"user": "bob", "affiliation": "outcast"}
+    for domain in ("another.domain", "conference.another.domain", DOMAIN):
+        call("PATCH", "/v1/rooms/ops", {**changed, "room": f"ops@{domain}"}, 400)
+        call("POST", "/v1/rooms/ops:affiliate", {"room": f"ops@{domain}", **ban}, 400)
     call("PATCH", "/v1/rooms/ops", {**changed, "colour": "red"}, 400)
 
 
