@@ -4,10 +4,13 @@
 domain: "" # Required. The IM domain, which cannot change later.
 publicUrl: "" # Required: https://HOST[:PORT]
 replicas: 3 # 1, or 3 to 7
+# Only for `helm template`: removes the nodes above this number, before you lower replicas to it.
+scaleDownTo: 0
 
 image:
   repository: "" # required
   tag: latest
+  digest: "" # sha256:..., in place of the tag
   pullPolicy: IfNotPresent
   pullSecrets: [] # names
 
@@ -18,6 +21,10 @@ admin:
   existingSecret: "" # required, with the key "password"
 formation:
   existingSecret: "" # With the key "secret". By default the chart generates one.
+ca:
+  # The tls.crt and tls.key of a self-signed CA, by which the nodes admit the chart's jobs. It can
+  # certify administrators, so use it for nothing else. By default the chart generates one.
+  existingSecret: ""
 
 storage:
   size: 20Gi
@@ -35,6 +42,14 @@ ingress:
 services:
   web: {type: ClusterIP, annotations: {}} # the port of the public URL
   xmpp: {type: ClusterIP, annotations: {}} # 5222 and 5223
+
+serviceMonitor: # for the Prometheus Operator
+  enabled: false
+  existingSecret: "" # Required. Its key "token" is an API token with the role viewer.
+# Anyone reaches the clients' ports, and only the nodes reach port 7500.
+networkPolicy:
+  enabled: false
+  adminFrom: [] # who reaches port 9443 besides the chart's pods, as in a NetworkPolicy's `from`
 
 # A cluster-wide admission policy that refuses `kubectl scale`, which could end the quorum.
 scaleGuard: true
@@ -60,3 +75,13 @@ tolerations: []
 env: {}
 extraVolumes: []
 extraVolumeMounts: []
+
+# Extra fields for each object. Maps are merged, and a list replaces the chart's. The keys:
+#   all (every object), statefulSet, container, volumeClaim, podDisruptionBudget, nodesService,
+#   webService, xmppService, ingress, job, jobContainer, secret, serviceAccount, role, roleBinding,
+#   admissionPolicy, admissionPolicyBinding, networkPolicy, serviceMonitor, serviceMonitorEndpoint
+# For example:
+#   all: {metadata: {labels: {team: chat}}}
+#   statefulSet: {spec: {template: {spec: {priorityClassName: high}}}}
+#   xmppService: {spec: {loadBalancerSourceRanges: [192.0.2.0/24]}}
+merge: {}

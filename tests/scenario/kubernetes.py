@@ -5,6 +5,7 @@
 The cases continue one another.
 """
 
+import base64
 import collections
 import contextlib
 import functools
@@ -16,7 +17,7 @@ import sys
 import threading
 import types
 import uuid
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from typing import Any
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
@@ -27,7 +28,7 @@ import released
 import uploads
 from cases import case, expect, wait_for
 from kubernetes_cluster import ADDRESS, LIMIT_S, Kubernetes
-from server import ROOT, make_certificate
+from server import ROOT, make_authority, make_certificate
 from stock_client import StockClient
 from wire import Wire
 
@@ -40,6 +41,17 @@ ONE_MACHINE = (
     f" --set 'ingress.trustedNetworks={{{ADDRESS}}}'"
 )
 started = contextlib.ExitStack()
+chatters = contextlib.ExitStack()
+values: dict[str, Any] = {  # of the rendered chart
+    "domain": DOMAIN,
+    "publicUrl": f"https://{HOST}",
+    "image": {"repository": REPOSITORY, "tag": "v1"},
+    "tls": {"existingSecret": "im-tls"},
+    "admin": {"existingSecret": "im-admin"},
+    "antiAffinity": "preferred",
+    "resources": {"requests": {"cpu": "10m"}},
+    "ingress": {"trustedNetworks": [ADDRESS]},
+}
 files: dict[str, str] = {}  # the content of each URL
 
 
@@ -54,6 +66,7 @@ def install_command() -> str:
 @functools.cache
 def kube() -> Kubernetes:
     k = Kubernetes(started)
+    started.enter_context(chatters)
     (k.folder / "presenced").symlink_to(ROOT)
     make_certificate(k.pki, "chat", "/CN=chat", f"subjectAltName=DNS:{DOMAIN},DNS:{HOST}")
     k.run("cp", "pki/chat.pem", "pki/chat.key", ".")
@@ -92,7 +105,7 @@ def publish_records() -> None:
 
 
 @functools.cache
-def install() -> None:
+def load_images() -> None:
     """The last release is v1, and this tree v2."""
     k, release = kube(), released.PREVIOUS
     entrypoint = k.folder / "entrypoint"
@@ -101,7 +114,16 @@ def install() -> None:
     earlier = built_package.image_of(released.released_build(release), entrypoint)
     k.load_image(earlier, f"{REPOSITORY}:v1")
     k.load_image(built_package.image(), f"{REPOSITORY}:v2")
+
+
+@functools.cache
+def install() -> None:
+    load_images()
     shell(install_command())
+    admit_clients()
+
+
+def admit_clients() -> None:
     publish_records()
     for name in (*LIBRARIES, "dave"):
         ctl("user", "add", name, "--password-stdin", stdin=PASSWORD)
@@ -109,14 +131,13 @@ def install() -> None:
 
 @functools.cache
 def clients() -> list[StockClient]:
-    install()
     made = []
     for name, library in LIBRARIES.items():
         person = types.SimpleNamespace(
             name=name, user_id=name, address=f"{name}@{DOMAIN}", password=PASSWORD
         )
         made.append(client := StockClient(library, kube(), person, HOST))
-        started.callback(client.close)
+        chatters.callback(client.close)
         client.wait("online")
     return made
 
@@ -136,8 +157,9 @@ def expect_delivery(sender: StockClient, recipient: StockClient, sent: list[str]
 
 
 @contextlib.contextmanager
-def chatting() -> Iterator[None]:
+def chatting(installation: Callable[[], None] = install) -> Iterator[None]:
     """Each client writes to the next one twice a second, until the cluster has settled again."""
+    installation()
     ring = list(zip(clients(), [*clients()[1:], clients()[0]], strict=True))
     sent = collections.defaultdict(list)
     stop = threading.Event()
@@ -221,6 +243,11 @@ def bad_values_and_missing_secrets_are_named() -> None:
         ("ingress.trustedNetworks={traefik}", "trustedNetworks"),
         ("tls.existingSecret=none", "tls.existingSecret: the secret default/none does not exist"),
         ("formation.existingSecret=im-tls", "default/im-tls has no key secret"),
+        ("ca.existingSecret=short", "default/short has no key tls.crt"),
+        ("image.digest=v2", "digest"),
+        ("merge.deployment.kind=Deployment", "deployment"),
+        ("serviceMonitor.enabled=true", "serviceMonitor.existingSecret"),
+        ("scaleDownTo=1", "only for `helm template`"),
         ("admin.existingSecret=short", "at least 15 characters in password"),
     ):
         error = shell(f"{install_command()} --set '{value}'", 1)
@@ -322,6 +349,175 @@ def this_release_installs_with_its_own_formation_secret() -> None:
     shell("helm uninstall im")
     error = shell(f"{install_command()} --set replicas=1", 1)
     expect("data-im-1 is from a larger cluster" in error, error)
+
+
+def rendering(**changes: Any) -> str:
+    (kube().folder / "values.yaml").write_text(json.dumps(values | changes))
+    return commands("Argo CD")[0].partition("|")[0]
+
+
+def apply(**changes: Any) -> None:
+    values.update(changes)
+    rendering()
+    for command in commands("Argo CD"):
+        shell(command)
+
+
+def refusal(**changes: Any) -> str:
+    return shell(f"{rendering(**changes)} | kubectl apply --dry-run=server -f -", 1)
+
+
+def expect_second_apply_changes_nothing() -> None:
+    def state() -> dict[str, Any]:
+        """The status of a pod or of the StatefulSet may change by itself."""
+        kinds = "statefulsets,pods,pdb,jobs,services,ingresses,secrets,roles,networkpolicies"
+        return {
+            f"{one['kind']}/{one['metadata']['name']}": [
+                one["metadata"]["uid"],
+                one["metadata"].get("generation") or one["metadata"]["resourceVersion"],
+            ]
+            for one in kube().get(kinds)["items"]
+            if one["kind"] != "Pod" or "presenced/task" not in one["metadata"]["labels"]
+        }
+
+    before = state()
+    expect(shell(rendering()) == shell(rendering()), "two renderings differ")
+    shell(f"{rendering()} | kubectl diff -f -")
+    apply()
+    expect(state() == before, before, state())
+
+
+@functools.cache
+def install_rendering() -> None:
+    load_images()
+    chatters.close()
+    clients.cache_clear()
+    files.clear()
+    shell("helm uninstall im --ignore-not-found --wait && kubectl delete jobs,pods,pvc --all")
+    apply()
+    admit_clients()
+
+
+@case
+def every_object_takes_extra_fields() -> None:
+    schema = json.loads((ROOT / "deploy/helm/values.schema.json").read_text())
+    keys = schema["properties"]["merge"]["propertyNames"]["enum"]
+    command = rendering(
+        merge={key: {f"extra-{key}": "yes"} for key in keys},
+        networkPolicy={"enabled": True},
+        serviceMonitor={"enabled": True, "existingSecret": "token"},
+        enabled=True,
+    )
+    documents = shell(command).split("\n---\n")
+    expect(all("extra-all:" in one for one in documents), documents)
+    expect(not [key for key in keys if f"extra-{key}:" not in "".join(documents)], documents)
+    expect(all(one.count("\nextra-") == 2 for one in documents), "an object has no key")
+    shell(command.replace("template im", "lint --strict"))
+
+
+@case
+def a_rendering_installs_and_is_applied_again() -> None:
+    install_rendering()
+    expect(len(members()) == 3, members())
+    expect_second_apply_changes_nothing()
+
+
+def define_service_monitors() -> None:
+    """The Prometheus Operator is missing, so the kind has no schema."""
+    schema = {"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": True}}
+    kube().create(
+        {
+            "apiVersion": "apiextensions.k8s.io/v1",
+            "kind": "CustomResourceDefinition",
+            "metadata": {"name": "servicemonitors.monitoring.coreos.com"},
+            "spec": {
+                "group": "monitoring.coreos.com",
+                "scope": "Namespaced",
+                "names": {"kind": "ServiceMonitor", "plural": "servicemonitors"},
+                "versions": [{"name": "v1", "served": True, "storage": True, "schema": schema}],
+            },
+        }
+    )
+    kube().kubectl("wait", "crd", "--all", "--for=condition=established")
+
+
+def selected(kind: str, selector: dict[str, Any]) -> list[Any]:
+    labels = ",".join(map("=".join, selector["matchLabels"].items()))
+    return list(kube().get(kind, "-l", labels)["items"])
+
+
+def expect_metrics() -> None:
+    """Scrapes as the ServiceMonitor describes it."""
+    spec = kube().get("servicemonitor", "im")["spec"]
+    [endpoint], [targets] = spec["endpoints"], selected("endpointslices", spec["selector"])
+    [port] = [one["port"] for one in targets["ports"] if one["name"] == endpoint["port"]]
+    source, name = endpoint["authorization"]["credentials"], endpoint["tlsConfig"]["serverName"]
+    token = base64.b64decode(kube().get("secret", source["name"])["data"][source["key"]]).decode()
+    expect(len(targets["endpoints"]) == 3, targets)
+    for target in targets["endpoints"]:
+        route = ("--resolve", f"{name}:{port}:{target['addresses'][0]}")
+        url = f"{endpoint['scheme']}://{name}:{port}{endpoint['path']}"
+        expect("presenced_raft_is_leader" in curl(*route, "--oauth2-bearer", token, url))
+
+
+def expect_network_policy() -> None:
+    """This network plugin enforces none, so only the selectors are checked."""
+
+    def pods(selector: dict[str, Any]) -> set[str]:
+        found = selected("pods", selector)
+        return {one["metadata"]["labels"]["app.kubernetes.io/component"] for one in found}
+
+    spec = kube().get("networkpolicy", "im")["spec"]
+    sources = {
+        port["port"]: [pods(peer["podSelector"]) for peer in rule.get("from", [])]
+        for rule in spec["ingress"]
+        for port in rule["ports"]
+    }
+    expect(pods(spec["podSelector"]) == {"node"}, spec)
+    anyone: dict[Any, Any] = {"https": [], "xmpp": [], "xmpps": []}
+    expect(sources == anyone | {7500: [{"node"}], "admin": [{"node", "job"}]}, sources)
+
+
+@case
+def a_rendering_upgrades_with_a_digest_and_an_existing_ca() -> None:
+    with chatting(install_rendering):
+        share_files(3)
+        before = members()["im-0"]["version"]
+        listed = shell(f"ctr -n k8s.io images list name=={REPOSITORY}:v2")
+        digest = listed.splitlines()[1].split()[2]
+        shell(f"ctr -n k8s.io images tag {REPOSITORY}:v2 {REPOSITORY}@{digest}")
+        make_authority(kube().folder / "own")
+        shell("kubectl create secret tls own-ca --cert=own/ca.pem --key=own/ca.key")
+        token = ctl("apitoken", "add", "prometheus", "--role", "viewer").strip()
+        kube().kubectl("create", "secret", "generic", "viewer", f"--from-literal=token={token}")
+        define_service_monitors()
+        apply(
+            image={"repository": REPOSITORY, "digest": digest},
+            ca={"existingSecret": "own-ca"},
+            serviceMonitor={"enabled": True, "existingSecret": "viewer"},
+            networkPolicy={"enabled": True},
+            merge={"statefulSet": {"spec": {"template": {"metadata": {"labels": {"a": "b"}}}}}},
+        )
+    expect(all(node["version"] != before for node in members().values()), members())
+    expect(len(selected("pods", {"matchLabels": {"a": "b"}})) == 3, "the pods lack the label")
+    expect_files()
+    expect_quiet_check()
+    expect_metrics()
+    expect_network_policy()
+    expect_second_apply_changes_nothing()
+
+
+@case
+def a_rendering_scales_down_in_two_steps() -> None:
+    with chatting(install_rendering):
+        expect("domain: it cannot change" in refusal(domain="other.test"))
+        expect("first apply scaleDownTo" in refusal(replicas=1))
+        expect("value replicas" in shell("kubectl scale statefulset im --replicas=1", 1))
+        share_files(6)
+        apply(scaleDownTo=1)
+        apply(scaleDownTo=0, replicas=1)
+    expect(set(members()) == {"im-0"}, members())
+    expect_files()
 
 
 if __name__ == "__main__":

@@ -33,7 +33,7 @@ PROGRAMS = (
 ADDRESS = "10.244.0.1"  # of the machine, and so of the Ingress
 NAMESPACES = ("--net", "--mount", "--cgroup", "--pid", "--uts", "--ipc")
 LIMIT_S = 400
-VOLUMES = 12
+VOLUMES = 16
 
 
 def search_path() -> str:

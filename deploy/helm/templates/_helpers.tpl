@@ -12,6 +12,43 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- end }}
 
+{{- /* Empty for `helm template`, which Argo CD runs too. It sees no cluster, and runs no hook. */}}
+{{- define "presenced.isConnected" -}}
+{{ if lookup "v1" "ServiceAccount" .Release.Namespace "" }}true{{ end }}
+{{- end }}
+
+{{- /* Takes (list . KEY). The template presenced.KEY with the fields of merge.KEY, as JSON. */}}
+{{- define "presenced.merged" -}}
+{{- $root := first . }}
+{{- $own := include (print "presenced." (last .)) $root | fromYaml }}
+{{- with $own.Error }}{{ fail . }}{{ end }}
+{{- get ($root.Values.merge | default dict) (last .) | default dict | deepCopy | mergeOverwrite $own | toJson }}
+{{- end }}
+
+{{- /* The same as a document, on top of the chart's labels, the namespace and merge.all. */}}
+{{- define "presenced.object" }}
+{{- $root := first . }}
+{{- $metadata := dict "labels" (include "presenced.labels" $root | fromYaml) }}
+{{- if not (hasPrefix "admission" (last .)) }}
+{{- $_ := set $metadata "namespace" $root.Release.Namespace }}
+{{- end }}
+{{- $all := ($root.Values.merge).all | default dict | deepCopy }}
+---
+{{ include "presenced.merged" . | fromJson | mergeOverwrite (dict "metadata" $metadata) $all | toYaml }}
+{{- end }}
+
+{{- /* Empty if the values supply both the formation secret and the CA. */}}
+{{- define "presenced.generatesSecret" -}}
+{{ if not (and .Values.formation.existingSecret (.Values.ca).existingSecret) }}true{{ end }}
+{{- end }}
+
+{{- /* Takes (list . "crt") or (list . "key"). A source of a projected volume. */}}
+{{- define "presenced.caFile" -}}
+{{- $own := ((first .).Values.ca).existingSecret }}
+{{- $item := dict "key" (printf "%s.%s" ($own | empty | ternary "ca" "tls") (last .)) "path" (print "ca." (last .)) }}
+{{- dict "secret" (dict "name" ($own | default (print (first .).Release.Name "-generated")) "items" (list $item)) | toJson }}
+{{- end }}
+
 {{- /* The DNS domain of the pods. */}}
 {{- define "presenced.podDomain" -}}
 {{ .Release.Name }}-nodes.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
@@ -22,11 +59,15 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- end }}
 
 {{- /* What the pods of nodes and of jobs have in common. */}}
-{{- define "presenced.pod" -}}
+{{- define "presenced.anyPod" -}}
 enableServiceLinks: false
 securityContext: {{ toJson .Values.podSecurityContext }}
-nodeSelector: {{ toJson .Values.nodeSelector }}
-tolerations: {{ toJson .Values.tolerations }}
+{{- with .Values.nodeSelector }}
+nodeSelector: {{ toJson . }}
+{{- end }}
+{{- with .Values.tolerations }}
+tolerations: {{ toJson . }}
+{{- end }}
 {{- with .Values.image.pullSecrets }}
 imagePullSecrets:
   {{- range . }}
@@ -35,8 +76,10 @@ imagePullSecrets:
 {{- end }}
 {{- end }}
 
-{{- define "presenced.container" -}}
-image: {{ printf "%s:%s" .Values.image.repository .Values.image.tag | quote }}
+{{- define "presenced.anyContainer" -}}
+{{- with .Values.image }}
+image: {{ print .repository (.digest | empty | ternary (print ":" .tag) (print "@" .digest)) | quote }}
+{{- end }}
 imagePullPolicy: {{ .Values.image.pullPolicy }}
 terminationMessagePolicy: FallbackToLogsOnError
 securityContext:

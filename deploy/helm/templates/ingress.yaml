@@ -1,12 +1,17 @@
 {{- /* SPDX-License-Identifier: Apache-2.0 */}}
 {{- if .Values.ingress.enabled }}
+{{- include "presenced.object" (list . "ingress") }}
+{{- end }}
+
+{{- define "presenced.ingress" }}
 {{- $host := (urlParse .Values.publicUrl).hostname }}
 apiVersion: networking.k8s.io/v1
 kind: Ingress
 metadata:
   name: {{ .Release.Name }}
-  labels: {{- include "presenced.labels" . | nindent 4 }}
-  annotations: {{ toJson .Values.ingress.annotations }}
+  {{- with .Values.ingress.annotations }}
+  annotations: {{ toJson . }}
+  {{- end }}
 spec:
   {{- with .Values.ingress.className }}
   ingressClassName: {{ quote . }}

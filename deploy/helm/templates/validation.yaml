@@ -6,6 +6,13 @@
 {{- if gt (include "presenced.publicPort" . | int) 65535 }}
 {{- fail "publicUrl: the port is above 65535" }}
 {{- end }}
+{{- with .Values.scaleDownTo }}
+{{- if include "presenced.isConnected" $ }}
+{{- fail "scaleDownTo: it is only for `helm template`; lower replicas instead" }}
+{{- else if gt (int .) (int $.Values.replicas) }}
+{{- fail "scaleDownTo: it is above replicas" }}
+{{- end }}
+{{- end }}
 
 {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name }}
 {{- $domain := dig "annotations" "presenced/domain" $.Values.domain .metadata }}
@@ -22,11 +29,12 @@
 {{- end }}
 {{- end }}
 
-{{- /* Only `helm template` gets no list at all. Each key has its minimum length. */}}
-{{- if lookup "v1" "ServiceAccount" .Release.Namespace "" }}
-{{- $needed := dict "tls" (dict "tls.crt" 1 "tls.key" 1) "admin" (dict "password" 15) "formation" (dict "secret" 32) }}
+{{- /* Each key has its minimum length. */}}
+{{- if include "presenced.isConnected" . }}
+{{- $pair := dict "tls.crt" 1 "tls.key" 1 }}
+{{- $needed := dict "tls" $pair "ca" $pair "admin" (dict "password" 15) "formation" (dict "secret" 32) }}
 {{- range $value, $keys := $needed }}
-  {{- with (get $.Values $value).existingSecret }}
+  {{- with (get $.Values $value | default dict).existingSecret }}
     {{- $where := printf "%s.existingSecret: the secret %s/%s" $value $.Release.Namespace . }}
     {{- $secret := lookup "v1" "Secret" $.Release.Namespace . }}
     {{- if not $secret }}
