@@ -46,6 +46,16 @@ int admin_webhook_find(const struct statedb_view *view, struct span secret, stru
                        span_text(webhook_verifier(secret, arena)), arena, ret_webhook);
 }
 
+bool admin_webhook_is_path(const struct statedb_view *view, struct span path)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    const struct span prefix = SPAN(KINDS_WEBHOOK_PATH);
+    Admin__Webhook *hook = NULL;
+
+    return span_has_prefix(path, prefix) &&
+           admin_webhook_find(view, span_from(path, prefix.size), &arena, &hook) == 1;
+}
+
 static void webhook_make_url(struct object_edit *edit, Admin__Webhook *hook)
 {
     CLEANUP(strbuf_done) struct strbuf notice = {0};

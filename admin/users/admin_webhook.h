@@ -15,6 +15,9 @@ extern const struct services_module admin_webhook_module;
 int admin_webhook_find(const struct statedb_view *view, struct span secret, struct arena *arena,
                        Admin__Webhook **ret_webhook);
 
+/* Whether a request's path has the secret of a webhook. Threads: any. */
+bool admin_webhook_is_path(const struct statedb_view *view, struct span path);
+
 /* Whether the room or the team that the webhook was given still exists; a namesake does not
  * count. Sets `team` to its present name. Any thread. */
 bool admin_webhook_follow(const struct statedb_view *view, Admin__Webhook *hook,

@@ -10,6 +10,7 @@ import pathlib
 import re
 import ssl
 import sys
+import time
 import urllib.parse
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
@@ -45,16 +46,20 @@ def post(url, text, status=200, **options):
     return reply
 
 
+def connect(url):
+    tls = ssl.create_default_context(cafile=node().pki / "ca.pem")
+    netloc = urllib.parse.urlsplit(url).netloc
+    return contextlib.closing(http.client.HTTPSConnection(netloc, context=tls, timeout=LIMIT_S))
+
+
 def expect_size_limit(url):
     """A sender gets the refusal whether it sends the whole body first, or never ends it."""
     post(url, "x" * (BODY_MAX - 100))
-    parts = urllib.parse.urlsplit(url)
-    tls = ssl.create_default_context(cafile=node().pki / "ca.pem")
     length, chunked = {"Content-Length": str(BODY_MAX + 1)}, {"Transfer-Encoding": "chunked"}
     whole = b"x" * (BODY_MAX + 1)
     for body, headers in ((whole, length), (None, length), (b"fffffff\r\n" + whole, chunked)):
-        with contextlib.closing(http.client.HTTPSConnection(parts.netloc, context=tls)) as link:
-            link.request("POST", parts.path, body, headers)
+        with connect(url) as link:
+            link.request("POST", urllib.parse.urlsplit(url).path, body, headers)
             reply = link.getresponse()
             expect((reply.status, reply.read()) == (413, b"the body is larger than 8 MiB\n"))
 
@@ -212,6 +217,68 @@ def it_works_at_the_public_url():
     expect_size_limit(url)
     wait_for("the refusal", lambda: ctl_json(node(), "webhook", "show", "Cloud")[
         "refusalReason"].startswith("413"), LIMIT_S)
+
+
+@contextlib.contextmanager
+def setting(name, value):
+    node().ctl("setting", "set", name, value)
+    try:
+        yield
+    finally:
+        node().ctl("setting", "set", name, "--default")
+
+
+@contextlib.contextmanager
+def unfinished_posts(url):
+    """They leave less than 1 MiB of a node's 128 MiB."""
+    with contextlib.ExitStack() as links:
+        for _ in range(16):
+            links.enter_context(connect(url)).request(
+                "POST", urllib.parse.urlsplit(url).path, b"x" * (BODY_MAX - 1),
+                {"Content-Length": str(BODY_MAX)})
+        yield
+
+
+def expect_own_memory(name):
+    def is_refused():
+        """The node may refuse an unfinished post instead, whose end it is still reading."""
+        with unfinished_posts(url), web_session(node()) as session:
+            post(url, "a small post")
+            return session.post(url, json={"text": large}).status_code == 503
+
+    url, large = add(name, "--room", "ops", "--per-minute", 6000), "x" * (4 << 20)
+    with unfinished_posts(url + "0"):
+        post(url, large)
+    wait_for("a refusal", is_refused, LIMIT_S)
+    wait_for("its record", lambda: ctl_json(node(), "webhook", "show", name).get(
+        "refusalReason", "").startswith("503: too many large posts"), LIMIT_S)
+
+
+@case
+def unauthenticated_bodies_leave_memory_for_posts():
+    node().ctl("setting", "set", "web.public_url", "--default")
+    expect_own_memory("Direct")
+    with setting("web.public_url", f"https://{node().address}:5443"), setting("xmpp.rate", "1GiB"):
+        expect_own_memory("Relayed")
+
+
+@case
+def the_byte_rate_covers_all_but_a_posts_body():
+    def seconds(path, body, headers):
+        begun = time.monotonic()
+        with connect(url) as link:
+            for _ in range(40):
+                link.request("POST", path, body, headers)
+                link.getresponse().read()
+        return time.monotonic() - begun
+
+    public = f"https://{node().address}:5443"
+    with setting("web.public_url", public), setting("xmpp.burst", "64KiB"):
+        url, padding = add("Paced", "--room", "ops"), "x" * 5000
+        # Of 200 KB, the rate of 64 KiB/s delays all but the burst.
+        expect(seconds(urllib.parse.urlsplit(url).path, "{}", {"X-Padding": padding}) > 1.5)
+        expect(seconds("/hooks/unknown", padding, {}) > 1.5)
+        post(url, "x" * (BODY_MAX - 100), timeout=LIMIT_S)  # two minutes at that rate
 
 
 if __name__ == "__main__":

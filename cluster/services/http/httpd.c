@@ -23,7 +23,7 @@
 #include "proto/http/http1.h"
 
 enum {
-    HTTPD_BUFFERED_MAX = 128 << 20, /* all request bodies larger than HTTPD_BODY_DEFAULT */
+    HTTPD_BUFFERED_MAX = 128 << 20, /* of each total in httpd.buffered */
     HTTPD_STATUS_CLASSES = 4,       /* 2xx to 5xx */
 };
 
@@ -40,7 +40,8 @@ struct httpd {
     struct proxy_reader headers;
     struct hashmap addresses; /* client address -> uint32_t count of its connections */
     LIST_HEAD(, httpd_connection) connections;
-    size_t call_count, buffered;
+    size_t call_count;
+    size_t buffered[2]; /* bytes of bodies beyond HTTPD_BODY_DEFAULT, by is_authenticated */
     struct metric *open, *refused;
     void (*closed)(void *arg); /* set while closing */
     void *closed_arg;
@@ -73,7 +74,7 @@ struct httpd_call {
     uint64_t began_us;
     struct http_msg_field headers[HTTPD_REPLY_HEADERS_MAX + 4];
     size_t header_count;
-    bool has_bad_header;
+    bool has_bad_header, is_authenticated;
 };
 
 /* ---- Routing ---------------------------------------------------------------------------- */
@@ -132,7 +133,7 @@ static void httpd_finish_closing(struct httpd *server)
 
 static void httpd_drop_body(struct httpd_call *call)
 {
-    call->server->buffered -= call->buffered;
+    call->server->buffered[call->is_authenticated] -= call->buffered;
     call->buffered = 0;
     strbuf_wipe(&call->request.message.body);
 }
@@ -198,6 +199,9 @@ static void httpd_on_request(struct http_exchange *x, void *arg)
 static bool httpd_on_head(struct http_exchange *x, void *arg)
 {
     struct httpd_call *call = httpd_call_new(arg, x);
+    const struct httpd_route *route = call->request.route;
+    call->is_authenticated =
+        route && route->is_authenticated && route->is_authenticated(&call->request);
     httpd_check_size(call, http_msg_declared_size(&call->request.message));
     return true;
 }
@@ -215,8 +219,8 @@ static void httpd_on_body(struct http_exchange *x, struct span bytes, void *arg)
     httpd_check_size(call, call->received);
     if (!call->refusal && call->received > HTTPD_BODY_DEFAULT) {
         call->buffered += bytes.size;
-        c->server->buffered += bytes.size;
-        if (c->server->buffered > HTTPD_BUFFERED_MAX)
+        c->server->buffered[call->is_authenticated] += bytes.size;
+        if (c->server->buffered[call->is_authenticated] > HTTPD_BUFFERED_MAX)
             call->refusal = 503;
     }
     if (call->refusal)
@@ -269,6 +273,8 @@ static void httpd_dispatch(struct httpd_call *call)
         route->handle(&call->request);
     else if (call->refusal == 413 && route->too_large)
         route->too_large(&call->request);
+    else if (call->refusal == 503 && route->overloaded)
+        route->overloaded(&call->request);
     else
         httpd_reply_text(&call->request, call->refusal, http_msg_reason(call->refusal));
 }
@@ -293,12 +299,14 @@ static void httpd_advance(struct httpd_connection *c)
 }
 
 void httpd_serve(struct httpd *server, struct http_exchange *x,
-                 const struct sockaddr_storage *peer)
+                 const struct sockaddr_storage *peer, bool is_dropped)
 {
     const struct httpd_request origin = {.peer = *peer, .is_tls = true};
     struct httpd_call *call = httpd_call_take(server, &origin, x);
     const struct http_msg *m = &call->request.message;
     httpd_check_size(call, MAX(m->body.size, http_msg_declared_size(m)));
+    if (is_dropped && !call->refusal)
+        call->refusal = 503;
     httpd_dispatch(call);
 }
 

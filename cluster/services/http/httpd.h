@@ -36,6 +36,11 @@ struct httpd_route {
     size_t body_max; /* 0: HTTPD_BODY_DEFAULT */
     /* Replies to a request whose body is over the limit (the body is empty). NULL: 413. */
     void (*too_large)(struct httpd_request *request);
+    /* The same if there was no memory for the body. NULL: 503. */
+    void (*overloaded)(struct httpd_request *request);
+    /* Whether the head has a valid credential. The large bodies of such requests have a memory
+     * limit of their own, which unauthenticated clients cannot use up. NULL: never. */
+    bool (*is_authenticated)(struct httpd_request *request);
 };
 
 /* A route table. The first matching route of the first matching table is used. */
@@ -100,9 +105,10 @@ int httpd_open(const struct httpd_config *config, struct httpd **ret_server);
 uint16_t httpd_port(const struct httpd *server);
 
 /* Serves a complete request that arrived elsewhere over TLS (httpd_relay.h). Takes x->request,
- * and ends the exchange when the handler replies. */
+ * and ends the exchange when the handler replies. is_dropped: there was no memory for the body.
+ */
 void httpd_serve(struct httpd *server, struct http_exchange *x,
-                 const struct sockaddr_storage *peer);
+                 const struct sockaddr_storage *peer, bool is_dropped);
 
 /* Stops listening and drops all connections. When the last open request has been replied to,
  * frees the server and calls closed, possibly from inside this call. */

@@ -8,6 +8,7 @@
 struct httpd_relay_call {
     struct message message;
     struct httpd_relay *relay;
+    struct httpd_relay_body body;
     size_t size;
     struct sockaddr_storage peer;
     struct http_exchange inner; /* the server's side, which collects the response */
@@ -29,19 +30,18 @@ void httpd_relay_add_body(struct httpd_relay *relay, struct httpd_relay_body *bo
     if (x->request.body.size <= HTTPD_BODY_DEFAULT)
         return;
     body->counted += bytes.size;
-    if (atomic_cell_raise(&relay->unfinished_size, bytes.size) <= HTTPD_RELAY_SIZE_MAX)
+    if (atomic_cell_raise(&relay->unfinished_size[body->is_authenticated], bytes.size) <=
+        HTTPD_RELAY_SIZE_MAX)
         return;
-    (void)httpd_relay_end_body(relay, body);
+    httpd_relay_end_body(relay, body);
     strbuf_wipe(&x->request.body);
     body->is_dropped = true;
 }
 
-bool httpd_relay_end_body(struct httpd_relay *relay, struct httpd_relay_body *body)
+void httpd_relay_end_body(struct httpd_relay *relay, struct httpd_relay_body *body)
 {
-    const bool is_kept = !body->is_dropped;
-    atomic_cell_lower(&relay->unfinished_size, body->counted);
-    *body = (struct httpd_relay_body){0};
-    return is_kept;
+    atomic_cell_lower(&relay->unfinished_size[body->is_authenticated], body->counted);
+    body->counted = 0;
 }
 
 static void httpd_relay_free(struct message *message)
@@ -58,7 +58,7 @@ static void httpd_relay_returned(struct message *message, void *owner)
 {
     struct httpd_relay_call *call = CONTAINER_OF(message, struct httpd_relay_call, message);
     (void)owner;
-    atomic_cell_lower(&call->relay->size, call->size);
+    atomic_cell_lower(&call->relay->size[call->body.is_authenticated], call->size);
     if (call->outer) {
         call->answered(call->arg);
         http_msg_head(call->outer, call->status, call->response.fields,
@@ -107,22 +107,31 @@ static void httpd_relay_arrived(struct message *message, void *owner)
     struct httpd_relay_call *call = CONTAINER_OF(message, struct httpd_relay_call, message);
     (void)owner;
     if (call->relay->server)
-        httpd_serve(call->relay->server, &call->inner, &call->peer);
+        httpd_serve(call->relay->server, &call->inner, &call->peer, call->body.is_dropped);
     else
         httpd_relay_refuse(&call->inner);
 }
 
 struct httpd_relay_call *httpd_relay_send(struct httpd_relay *relay, struct http_exchange *x,
+                                          struct httpd_relay_body body,
                                           const struct sockaddr_storage *peer,
                                           void (*answered)(void *arg), void *arg)
 {
     static const struct http_exchange_ops ops = {
         .head = httpd_relay_head, .body = httpd_relay_body, .end = httpd_relay_end};
+    struct atomic_cell *total = &relay->size[body.is_authenticated];
+    if (x->request.body.size > HTTPD_BODY_DEFAULT &&
+        atomic_cell_get(total) + HTTP_MSG_HEAD_MAX + x->request.body.size >
+            HTTPD_RELAY_SIZE_MAX) {
+        strbuf_wipe(&x->request.body);
+        body.is_dropped = true;
+    }
     const size_t size = HTTP_MSG_HEAD_MAX + x->request.body.size;
     struct httpd_relay_call *call = mem_zeroed(1, sizeof(*call));
     *call = (struct httpd_relay_call){
         .message = {.deliver = httpd_relay_arrived, .discard = httpd_relay_free},
         .relay = relay,
+        .body = body,
         .size = size,
         .peer = *peer,
         .inner = {.request = x->request, .ops = &ops, .version = x->version},
@@ -131,10 +140,10 @@ struct httpd_relay_call *httpd_relay_send(struct httpd_relay *relay, struct http
         .answered = answered,
         .arg = arg};
     x->request = (struct http_msg){.method = x->request.method};
-    if (atomic_cell_raise(&relay->size, size) <= HTTPD_RELAY_SIZE_MAX &&
+    if (atomic_cell_raise(total, size) <= HTTPD_RELAY_SIZE_MAX &&
         loop_post(relay->loop, &call->message) == 0)
         return call;
-    atomic_cell_lower(&relay->size, size);
+    atomic_cell_lower(total, size);
     httpd_relay_free(&call->message);
     httpd_relay_refuse(x);
     return NULL;

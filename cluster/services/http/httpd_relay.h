@@ -13,7 +13,7 @@ struct httpd_relay_call;
 enum {
     HTTPD_RELAY_BODY_MAX = 8 << 20, /* bytes; no route behind a relay may allow more */
     /* Bytes of all requests without a response yet, and again of all unfinished bodies beyond
-     * their first HTTPD_BODY_DEFAULT. */
+     * their first HTTPD_BODY_DEFAULT. Authenticated requests are counted apart from others. */
     HTTPD_RELAY_SIZE_MAX = 128 << 20,
 };
 
@@ -21,26 +21,28 @@ enum {
 struct httpd_relay {
     struct loop *loop;
     struct httpd *server; /* only for that loop; its owner clears it before httpd_close() */
-    struct atomic_cell size, unfinished_size;
+    struct atomic_cell size[2], unfinished_size[2]; /* by is_authenticated */
 };
 
-/* A body that is being received. Ready when zeroed. */
+/* The state of a request's body. Ready when zeroed. */
 struct httpd_relay_body {
+    bool is_authenticated; /* set by the caller, as in httpd_route */
+    bool is_dropped;       /* because of overload */
     size_t counted;
-    bool is_dropped;
 };
 
 /* Adds a chunk to x->request.body. An oversized body is cut, and stays oversized. */
 void httpd_relay_add_body(struct httpd_relay *relay, struct httpd_relay_body *body,
                           struct http_exchange *x, struct span bytes);
 
-/* At its end, or when the client is gone. Returns false if it was dropped because of overload.
- */
-bool httpd_relay_end_body(struct httpd_relay *relay, struct httpd_relay_body *body);
+/* At its end, or when the client is gone. */
+void httpd_relay_end_body(struct httpd_relay *relay, struct httpd_relay_body *body);
 
-/* Takes x->request. Later calls answered(), and then ends x with the response. If the server is
- * overloaded or closed, ends x with a 503 at once and returns NULL. */
+/* Takes x->request. Later calls answered(), and then ends x with the response. A large body
+ * that does not fit is dropped, and its route refuses the request. If the head does not fit
+ * either, or the server is closed, ends x with a 503 at once and returns NULL. */
 struct httpd_relay_call *httpd_relay_send(struct httpd_relay *relay, struct http_exchange *x,
+                                          struct httpd_relay_body body,
                                           const struct sockaddr_storage *peer,
                                           void (*answered)(void *arg), void *arg);
 

@@ -143,8 +143,8 @@ static void axl_close(void *state)
 }
 
 static const struct httpd_route axl_route_table[] = {
-    {"POST", "/axl", axl_handle, AXL_BODY_MAX, axl_too_large},
-    {"POST", "/axl/*", axl_handle, AXL_BODY_MAX, axl_too_large},
+    {"POST", "/axl", axl_handle, AXL_BODY_MAX, .too_large = axl_too_large},
+    {"POST", "/axl/*", axl_handle, AXL_BODY_MAX, .too_large = axl_too_large},
     {.method = "GET", .path = "/axl", .handle = axl_handle},
     {.method = "GET", .path = "/axl/", .handle = axl_handle},
     {0},

@@ -63,8 +63,8 @@ static void epas_serve_wsdl(struct httpd_request *request)
 
 /* All versions of the service, such as /v80 and /latest, are the same here. */
 static const struct httpd_route epas_routes[] = {
-    {"POST", EPAS_PATH, epas_serve_request, EPAS_BODY_MAX, epas_refuse_large},
-    {"POST", EPAS_PATH "/*", epas_serve_request, EPAS_BODY_MAX, epas_refuse_large},
+    {"POST", EPAS_PATH, epas_serve_request, EPAS_BODY_MAX, .too_large = epas_refuse_large},
+    {"POST", EPAS_PATH "/*", epas_serve_request, EPAS_BODY_MAX, .too_large = epas_refuse_large},
     {"GET", EPAS_PATH, .handle = epas_serve_wsdl},
     {"GET", EPAS_PATH "/*", .handle = epas_serve_wsdl},
     {0},

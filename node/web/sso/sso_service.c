@@ -60,7 +60,8 @@ static void sso_close(void *state)
 }
 
 static const struct httpd_route sso_routes[] = {
-    {"POST", SSO_SITE_SAML_PATH, sso_saml_consume, SSO_FORM_MAX, sso_refuse_large_form},
+    {"POST", SSO_SITE_SAML_PATH, sso_saml_consume, SSO_FORM_MAX,
+     .too_large = sso_refuse_large_form},
     {"GET", SSO_SITE_OIDC_PATH, .handle = sso_oidc_callback},
     {"GET", "/ssosp/ws/config/metadata/sp", .handle = sso_serve_metadata},
     {"GET", SSO_SITE_TEST_PATH, .handle = sso_serve_test},

@@ -165,6 +165,21 @@ static void webhook_too_large(struct httpd_request *request)
         webhook_refuse(request, hook, 413, "the body is larger than 8 MiB", "");
 }
 
+static void webhook_overloaded(struct httpd_request *request)
+{
+    const Admin__Webhook *hook = webhook_find(request);
+
+    if (hook)
+        webhook_refuse(request, hook, 503, "too many large posts at once; try again", "");
+}
+
+static bool webhook_is_authenticated(struct httpd_request *request)
+{
+    const struct webhook_service *service = request->context;
+
+    return admin_webhook_is_path(replica_view(service->web->replica), request->message.path);
+}
+
 static void *webhook_open(struct web_context *context)
 {
     struct webhook_service *service = mem_zeroed(1, sizeof(*service));
@@ -184,7 +199,7 @@ static void webhook_close(void *state)
 
 static const struct httpd_route webhook_routes[] = {
     {"POST", KINDS_WEBHOOK_PATH "*", webhook_handle, WEBHOOK_PAYLOAD_SIZE_MAX,
-     webhook_too_large},
+     webhook_too_large, webhook_overloaded, webhook_is_authenticated},
     {0},
 };
 

@@ -208,16 +208,16 @@ static void c2s_charge(struct c2s *c, size_t size)
 static void c2s_received(struct span bytes, void *arg)
 {
     struct c2s *c = arg;
+    size_t charged = bytes.size;
     if (c->web)
-        c2s_web_received(c, bytes);
+        charged = c2s_web_received(c, bytes);
     else
         xml_reader_feed(c->reader, bytes);
     c2s_read_on(c);
     if (!c->stream || bytestream_is_closing(c->stream))
         return;
     c2s_parser_lru_up(c);
-    if (!c->web || !c2s_web_is_taking(c->web)) /* with their own limits */
-        c2s_charge(c, bytes.size);
+    c2s_charge(c, charged);
     if (c->channel)
         loop_timer_after(c->service->config.loop, &c->deadline, C2S_PARK_MS);
 }

@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "admin/users/admin_webhook.h"
 #include "base/net/bytestream.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
@@ -36,13 +37,14 @@ struct c2s_web {
     struct httpd_relay_call *relayed; /* waits for the web services */
     struct http_exchange *relaying;   /* a request for them whose body is arriving */
     struct httpd_relay_body body;     /* of that request */
-    void *admission;                  /* of a forwarded WebSocket's client */
-    struct upload_put *put;           /* upload in progress */
-    struct upload_get *get;           /* download in progress */
-    struct http_exchange *page;       /* gets a file of the web client */
-    struct span page_rest;            /* what remains to be sent of it */
-    bool is_known;                    /* it has served an authenticated client */
-    bool is_big_body;                 /* counted in big_body_count */
+    size_t exempt_size;         /* bytes of the current input that xmpp.rate does not cover */
+    void *admission;            /* of a forwarded WebSocket's client */
+    struct upload_put *put;     /* upload in progress */
+    struct upload_get *get;     /* download in progress */
+    struct http_exchange *page; /* gets a file of the web client */
+    struct span page_rest;      /* what remains to be sent of it */
+    bool is_known;              /* it has served an authenticated client */
+    bool is_big_body;           /* counted in big_body_count */
     bool is_refused; /* closes after its 503, so that the client chooses a node again */
     struct websocket socket;
     enum websocket_code code; /* WebSocket close code */
@@ -190,11 +192,6 @@ bool c2s_web_is_busy(const struct c2s_web *w)
     return w->call || w->relayed || w->put || w->get;
 }
 
-bool c2s_web_is_taking(const struct c2s_web *w)
-{
-    return w->put || w->relaying || w->relayed || (w->http && http1_is_discarding(w->http));
-}
-
 /* ---- Files ------------------------------------------------------------------------------ */
 
 int c2s_web_file_count(struct c2s_service *s, int change)
@@ -246,7 +243,7 @@ void c2s_web_drained(struct c2s *c)
         upload_get_drained(c->web->get);
 }
 
-static void web_requested(struct http_exchange *x, void *arg);
+static void web_serve(struct c2s *c, struct http_exchange *x, struct httpd_relay_body body);
 
 /* The body of an upload is streamed. One for the web services has their limits. */
 static bool web_opened(struct http_exchange *x, void *arg)
@@ -260,16 +257,17 @@ static bool web_opened(struct http_exchange *x, void *arg)
     if (c->service->config.relay && edge_policy_has(&peer, EDGE_PUBLIC) &&
         edge_policy_is_public_service(&peer, x->request.path))
         c->web->relaying = x;
+    c->web->body = (struct httpd_relay_body){
+        .is_authenticated =
+            c->web->relaying &&
+            admin_webhook_is_path(im_view(c->service->config.im), x->request.path)};
     return c->web->put || c->web->relaying;
 }
 
 static void web_end_relayed_body(struct c2s *c)
 {
-    struct http_exchange *x = STEAL(c->web->relaying);
-    if (httpd_relay_end_body(c->service->config.relay, &c->web->body))
-        web_requested(x, c);
-    else
-        http_msg_answer(x, 503, "text/plain", SPAN("Too many large requests.\n"));
+    httpd_relay_end_body(c->service->config.relay, &c->web->body);
+    web_serve(c, STEAL(c->web->relaying), c->web->body);
 }
 
 /* The service refuses an oversized request without the rest of its body. */
@@ -286,6 +284,8 @@ static void web_received(struct http_exchange *x, struct span bytes, void *arg)
 {
     struct c2s *c = arg;
     struct c2s_web *w = c->web;
+    if (w->put || w->body.is_authenticated)
+        w->exempt_size += bytes.size;
     if (w->put)
         upload_put_received(w->put, bytes);
     else if (w->relaying && !span_is_none(bytes))
@@ -327,9 +327,8 @@ static void web_relay_answered(void *arg)
     web_wait(c);
 }
 
-static void web_requested(struct http_exchange *x, void *arg)
+static void web_serve(struct c2s *c, struct http_exchange *x, struct httpd_relay_body body)
 {
-    struct c2s *c = arg;
     struct httpd_relay *relay = c->service->config.relay;
     const struct span path = x->request.path;
     const struct sockaddr_storage peer = c2s_web_client_address(c, x);
@@ -352,9 +351,14 @@ static void web_requested(struct http_exchange *x, void *arg)
     else if (chat_page_has(path))
         web_page(c, &peer, x);
     else if (relay && edge_policy_is_public_service(&peer, path))
-        c->web->relayed = httpd_relay_send(relay, x, &peer, web_relay_answered, c);
+        c->web->relayed = httpd_relay_send(relay, x, body, &peer, web_relay_answered, c);
     else
         http_msg_answer(x, 404, "text/plain", SPAN("Not found.\n"));
+}
+
+static void web_requested(struct http_exchange *x, void *arg)
+{
+    web_serve(arg, x, (struct httpd_relay_body){0});
 }
 
 /* The connection is closing: detaches a pending call, and cancels file transfers. */
@@ -367,7 +371,7 @@ static void web_cancelled(struct http_exchange *x, void *arg)
     c->web->call = NULL;
     httpd_relay_cancel(STEAL(c->web->relayed));
     if (STEAL(c->web->relaying))
-        (void)httpd_relay_end_body(c->service->config.relay, &c->web->body);
+        httpd_relay_end_body(c->service->config.relay, &c->web->body);
     c->web->page = NULL;
     if (c->web->put)
         upload_put_cancel(c->web->put);
@@ -453,13 +457,14 @@ void c2s_web_free(struct c2s *c)
     free(w);
 }
 
-void c2s_web_received(struct c2s *c, struct span bytes)
+size_t c2s_web_received(struct c2s *c, struct span bytes)
 {
     struct c2s_web *w = c->web;
     if (!w->http) {
         websocket_feed(&w->socket, bytes);
-        return;
+        return bytes.size;
     }
+    w->exempt_size = w->body.is_authenticated && http1_is_discarding(w->http) ? bytes.size : 0;
     web_limit_body(c);
     const int rc = http1_receive(w->http, bytes);
     if (rc == 0 && w->relaying)
@@ -470,6 +475,7 @@ void c2s_web_received(struct c2s *c, struct span bytes)
     c2s_web_flush(c);
     if (rc < 0)
         bytestream_close(c->stream);
+    return bytes.size - MIN(bytes.size, w->exempt_size);
 }
 
 /* ---- WebSocket --------------------------------------------------------------------------- */

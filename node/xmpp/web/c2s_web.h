@@ -30,8 +30,6 @@ void c2s_web_free(struct c2s *c); /* also if c has no web state */
 
 /* Whether it is waiting for the server rather than the client, or is transferring a file. */
 bool c2s_web_is_busy(const struct c2s_web *w);
-/* Whether it is receiving an upload, or a request for the web services. */
-bool c2s_web_is_taking(const struct c2s_web *w);
 
 /* TCP has acknowledged all output. */
 void c2s_web_drained(struct c2s *c);
@@ -46,8 +44,9 @@ void c2s_web_file_done(struct c2s *c);
 /* Changes the transfer count by 1 or -1. ERR_FULL: C2S_WEB_FILES_MAX is reached. */
 int c2s_web_file_count(struct c2s_service *s, int change);
 
-/* Handles decrypted input. */
-void c2s_web_received(struct c2s *c, struct span bytes);
+/* Handles decrypted input. Returns how many of the bytes count against the client's rate: all
+ * but the body of an upload or of a webhook's post, which have their own limits. */
+size_t c2s_web_received(struct c2s *c, struct span bytes);
 
 /* The next event of the stream, like xml_reader_next(). */
 int c2s_web_next(struct c2s *c, struct xml_reader_event *ret_event);

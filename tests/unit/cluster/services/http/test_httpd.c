@@ -59,7 +59,7 @@ static void hold(struct httpd_request *request)
 }
 
 static const struct httpd_route routes[] = {
-    {"POST", "/echo", echo, 8, too_large},
+    {"POST", "/echo", echo, 8, .too_large = too_large},
     {.method = "GET", .path = "/say/*", .handle = echo},
     {.method = "GET", .path = "/hold/*", .handle = hold},
     {.method = "GET", .path = "/split", .handle = split_header},

@@ -9,7 +9,7 @@
 #define POST(size, body)                                                                       \
     "POST /echo HTTP/1.1\r\nhost: x\r\ncontent-length: " #size "\r\n\r\n" body
 
-enum relay_fault { RELAY_NO_FAULT, RELAY_CLIENT_GONE, RELAY_CLOSED, RELAY_FULL };
+enum relay_fault { RELAY_NO_FAULT, RELAY_CLIENT_GONE, RELAY_CLOSED, RELAY_FULL, RELAY_DROPPED };
 
 /* Both sides share one loop, so the order of events is fixed. */
 struct bench {
@@ -40,7 +40,9 @@ static void requested(struct http_exchange *x, void *arg)
 {
     struct bench *b = arg;
     const struct sockaddr_storage peer = {.ss_family = AF_INET6};
-    b->call = httpd_relay_send(&b->relay, x, &peer, answered, b);
+    b->call = httpd_relay_send(
+        &b->relay, x, (struct httpd_relay_body){.is_dropped = b->fault == RELAY_DROPPED}, &peer,
+        answered, b);
 }
 
 static void cancelled(struct http_exchange *x, void *arg)
@@ -96,6 +98,7 @@ static void every_request_is_answered_or_dropped_and_uncounted(void **state)
         {"a client that is gone", POST(1, "a"), RELAY_CLIENT_GONE, NULL},
         {"a server that closes", POST(1, "a"), RELAY_CLOSED, "HTTP/1.1 503"},
         {"overload", POST(1, "a"), RELAY_FULL, "HTTP/1.1 503"},
+        {"a dropped body", POST(1, "a"), RELAY_DROPPED, "HTTP/1.1 503"},
     };
     (void)state;
     for (size_t i = 0; i < COUNT_OF(rows); i++) {
@@ -110,14 +113,14 @@ static void every_request_is_answered_or_dropped_and_uncounted(void **state)
         const struct httpd_config config = {
             .loop = b.relay.loop, .mounts = &mount, .mount_count = 1};
         assert_int_equal(httpd_open(&config, &b.server), 0);
-        atomic_cell_set(&b.relay.size, size);
+        atomic_cell_set(&b.relay.size[false], size);
         b.http = http1_new(100, &events);
         assert_int_equal(loop_post(b.relay.loop, &b.start), 0);
         loop_run(b.relay.loop);
         if (rows[i].expected ? !strstr(strbuf_span(&b.out).ptr, rows[i].expected)
                              : b.out.size > 0)
             fail_msg("%s: %s", rows[i].name, strbuf_span(&b.out).ptr);
-        assert_int_equal(atomic_cell_get(&b.relay.size), size);
+        assert_int_equal(atomic_cell_get(&b.relay.size[false]), size);
         http1_free(b.http);
         strbuf_done(&b.out);
         loop_free(b.relay.loop);
@@ -134,17 +137,20 @@ static void bodies_are_cut_or_dropped_and_uncounted(void **state)
     for (size_t i = 0; i < HTTPD_RELAY_BODY_MAX / sizeof(bytes) + 2; i++)
         httpd_relay_add_body(&relay, &body, &x, span_of(bytes, sizeof(bytes)));
     assert_int_equal(x.request.body.size, HTTPD_RELAY_BODY_MAX + 1);
-    assert_true(httpd_relay_end_body(&relay, &body));
-    assert_int_equal(atomic_cell_get(&relay.unfinished_size), 0);
+    httpd_relay_end_body(&relay, &body);
+    assert_false(body.is_dropped);
+    assert_int_equal(atomic_cell_get(&relay.unfinished_size[false]), 0);
 
-    atomic_cell_set(&relay.unfinished_size, HTTPD_RELAY_SIZE_MAX);
+    atomic_cell_set(&relay.unfinished_size[false], HTTPD_RELAY_SIZE_MAX);
     for (size_t chunks = 1; chunks <= 3; chunks++) {
         http_msg_done(&x.request);
+        body = (struct httpd_relay_body){0};
         for (size_t i = 0; i < chunks; i++)
             httpd_relay_add_body(&relay, &body, &x, span_of(bytes, sizeof(bytes)));
         assert_int_equal(x.request.body.size, chunks == 1 ? sizeof(bytes) : 0);
-        assert_int_equal(httpd_relay_end_body(&relay, &body), chunks == 1);
-        assert_int_equal(atomic_cell_get(&relay.unfinished_size), HTTPD_RELAY_SIZE_MAX);
+        httpd_relay_end_body(&relay, &body);
+        assert_int_equal(body.is_dropped, chunks > 1);
+        assert_int_equal(atomic_cell_get(&relay.unfinished_size[false]), HTTPD_RELAY_SIZE_MAX);
     }
 }
 
