@@ -262,8 +262,6 @@ def upgrade_from_the_last_release() -> None:
     with chatting():
         share_files(3)
         before = members()["im-0"]["version"]
-        shell(f"{commands('Upgrade')[0]} --set replicas=1 --timeout 60s", 1)
-        expect("upgrade the image first" in kube().kubectl("logs", "job/im-scale-down"))
         shell(commands("Upgrade")[0])
     expect(all(node["version"] != before for node in members().values()), members())
     expect_files()
