@@ -92,15 +92,17 @@ struct history_report replicator_history_own(const struct replicator *r)
 {
     const struct generations *g = &r->history.generations;
     const uint64_t last = consensus_last(r->consensus);
-    const uint64_t commit =
-        MIN(MAX(consensus_commit(r->consensus), r->positions.committed), last);
+    const enum history_role role = history_role(r);
+    const uint64_t known = MAX(consensus_commit(r->consensus), r->positions.committed);
+    /* The only voter has synced each entry that its partner has. */
+    const uint64_t commit = role == HISTORY_STANDBY ? last : MIN(known, last);
     return (struct history_report){.stamp = (r->boot_id >> 1) + r->io.now_ms(r->io.arg),
                                    .commit_index = commit,
                                    .commit_generation = generations_number_at(g, commit),
                                    .last_index = last,
                                    .last_term = consensus_last_term(r->consensus),
                                    .last_generation = generations_number_at(g, last),
-                                   .role = history_role(r)};
+                                   .role = role};
 }
 
 /* ---- Other members ----------------------------------------------------------------------- */
@@ -139,7 +141,8 @@ static bool history_is_outrun(const struct replicator *r, const struct positions
     const struct history_report *theirs = &p->history;
     const uint64_t term = consensus_term(r->consensus);
     return consensus_role(r->consensus) == CONSENSUS_LEADER && theirs->last_generation &&
-           p->now.term == term && theirs->last_term == term &&
+           theirs->role != HISTORY_STANDBY && p->now.term == term &&
+           theirs->last_term == term &&
            theirs->commit_index >= consensus_own_index(r->consensus) &&
            theirs->commit_index > consensus_commit(r->consensus);
 }
