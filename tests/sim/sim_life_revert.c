@@ -172,6 +172,17 @@ static bool revert_knows_partner(const struct sim_life *l, size_t machine)
            read_node(statedb_view(sim_node_state(node)), l->ids[1 - machine], &row) == 1;
 }
 
+/* Runs with a careful operator favor one revert, to a copy of the only voter. */
+static uint64_t revert_copy_looks(const struct sim_life *l, size_t machine)
+{
+    const struct replicator *r = sim_node_replicator(l->machines[machine].node);
+    if (!l->is_careful)
+        return REVERT_COPY_LOOKS;
+    const bool is_only_voter = r && membership_voter_count(replicator_membership(r)) == 1 &&
+                               membership_is_voter(replicator_membership(r), l->ids[machine]);
+    return is_only_voter ? 2 : 4 * REVERT_COPY_LOOKS;
+}
+
 void sim_life_revert_look(struct sim_life *l)
 {
     CLEANUP(strbuf_done) struct strbuf path = {0};
@@ -190,11 +201,13 @@ void sim_life_revert_look(struct sim_life *l)
         replicator_durable(sim_node_replicator(m->node)) >= atomic_cell_get(&s->commit_index))
         m->joined_id = l->ids[machine];
     if (m->copy_id == 0 && !m->has_lost_log && m->joined_id == l->ids[machine] &&
-        sim_life_below(l, REVERT_COPY_LOOKS) == 0) {
+        sim_life_below(l, revert_copy_looks(l, machine)) == 0) {
         SIM_LIFE_TRACE(l, "the disk of m%zu is copied", machine + 1);
         revert_copy_disk(l, machine, "copy", &path);
         m->copy_id = l->ids[machine];
-    } else if (m->copy_id != 0 && sim_life_below(l, REVERT_LOOKS) == 0) {
+    } else if (m->copy_id != 0 &&
+               sim_life_below(l, REVERT_LOOKS
+                                     << (2 * (l->is_careful && l->history.is_forked))) == 0) {
         const uint64_t kind = sim_life_below(l, 4);
         (kind == 0 && !m->has_lost_log ? revert_begin_clone : revert_disk)(l, machine);
         m->copy_id = 0;
