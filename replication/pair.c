@@ -14,8 +14,10 @@ uint64_t pair_partner(const struct membership *members, uint64_t self)
 bool pair_has_diverged(const struct pair_history *history, const Store__PairTakeover *takeover,
                        const struct generations *survivor, uint32_t digest)
 {
-    const enum generations_answer answer = generations_compare(
-        survivor, takeover->last_index, history->commit_index, history->generation);
+    /* The takeover begins a generation. The partner has it only if a snapshot was on its way.
+     */
+    const enum generations_answer answer =
+        generations_compare(survivor, UINT64_MAX, history->commit_index, history->generation);
     if (answer != GENERATIONS_UNKNOWN) /* a node that commits alone diverges at any moment */
         return answer == GENERATIONS_OTHER ||
                (digest && history->digest && digest != history->digest) ||
