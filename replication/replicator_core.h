@@ -275,10 +275,13 @@ struct history_report replicator_history_own(const struct replicator *r);
 struct history_report replicator_history_report(struct replicator *r,
                                                 const struct history_member *member);
 /* Takes a member's report. Its message may pass after HISTORY_AGREES, and after HISTORY_LAGS,
- * which is about the member. HISTORY_SET_BACK is about this node. */
+ * which is about the member. HISTORY_SET_BACK is about this node. ret_own and ret_theirs are
+ * for replicator_pair_compared(). */
 enum history_verdict replicator_history_received(struct replicator *r,
                                                  struct positions_member *member,
-                                                 const struct positions_report *p);
+                                                 const struct positions_report *p,
+                                                 enum history_verdict *ret_own,
+                                                 enum history_verdict *ret_theirs);
 
 /* ---- replicator_pair.c: handover and takeover (pair.h) ----------------------------------- */
 
@@ -290,7 +293,12 @@ void replicator_pair_turn(struct replicator *r);
 bool replicator_pair_hold(struct replicator *r, uint64_t to, uint64_t last,
                           struct span message);
 /* Whether the cluster has two members, and only this one votes. */
-bool replicator_pair_is_only_voter(const struct replicator *r);
+static inline bool replicator_pair_is_only_voter(const struct replicator *r)
+{
+    const struct membership *members = consensus_membership(r->consensus);
+    return members->count == 2 && membership_voter_count(members) == 1 &&
+           membership_is_voter(members, r->config->node_id);
+}
 enum pair_wait replicator_pair_wait(const struct replicator *r);
 /* Acts on the verdicts after a member's report. */
 void replicator_pair_compared(struct replicator *r, uint64_t member, enum history_verdict own,
@@ -315,7 +323,10 @@ struct log_record_snapshot replicator_install_record(const Store__Checkpoint *ab
 void replicator_install_logged(struct replicator *r, uint64_t generation);
 void replicator_install_turn(struct replicator *r);
 /* While true, the current log has nothing to apply. */
-bool replicator_install_is_under_way(const struct replicator *r);
+static inline bool replicator_install_is_under_way(const struct replicator *r)
+{
+    return r->install.stage > INSTALL_READY;
+}
 
 /* ---- replicator_repair.c: replacing a damaged state -------------------------------------- */
 

@@ -166,7 +166,9 @@ static enum history_verdict history_decide(struct replicator *r,
 
 enum history_verdict replicator_history_received(struct replicator *r,
                                                  struct positions_member *member,
-                                                 const struct positions_report *p)
+                                                 const struct positions_report *p,
+                                                 enum history_verdict *ret_own,
+                                                 enum history_verdict *ret_theirs)
 {
     const struct history_report own = replicator_history_own(r), *theirs = &p->history;
     struct history_member *m = &member->history;
@@ -179,8 +181,8 @@ enum history_verdict replicator_history_received(struct replicator *r,
         m->diverged_ms = MAX(r->io.now_ms(r->io.arg), 1);
         return HISTORY_DIVERGED;
     }
-    replicator_pair_compared(r, member->id, history_verdict_now(r, m),
-                             is_current ? theirs->verdict : HISTORY_NONE);
+    *ret_own = history_verdict_now(r, m);
+    *ret_theirs = is_current ? theirs->verdict : HISTORY_NONE;
     if (!own.commit_generation && !theirs->commit_generation)
         return m->verdict;
     if (!is_current)

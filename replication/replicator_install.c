@@ -31,11 +31,6 @@ static struct consensus_snapshot install_snapshot(const Store__Checkpoint *about
                                        .configuration = install_configuration(about)};
 }
 
-bool replicator_install_is_under_way(const struct replicator *r)
-{
-    return r->install.stage > INSTALL_READY;
-}
-
 static void install_end(struct replicator *r, struct statedb_disk *retired)
 {
     checkpoint_free(r->install.about);

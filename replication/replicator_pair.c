@@ -135,13 +135,6 @@ static void pair_release_held(struct replicator *r)
 
 /* ---- The only voter's wait --------------------------------------------------------------- */
 
-bool replicator_pair_is_only_voter(const struct replicator *r)
-{
-    const struct membership *members = consensus_membership(r->consensus);
-    return members->count == 2 && membership_voter_count(members) == 1 &&
-           membership_is_voter(members, r->config->node_id);
-}
-
 enum pair_wait replicator_pair_wait(const struct replicator *r)
 {
     if (r->pair.is_behind)

@@ -271,11 +271,15 @@ static bool peer_compare_positions(struct replicator *r, uint64_t from,
     const bool is_first =
         member && member->history.boot_id != position->start.boot_id && position->history.stamp;
     enum history_verdict verdict = HISTORY_AGREES;
-    if (member && position->history.stamp)
-        verdict = replicator_history_received(r, member, position);
-    else if (positions_is_behind(&r->positions, position, consensus_term(r->consensus),
-                                 consensus_last(r->consensus)))
+    if (member && position->history.stamp) {
+        enum history_verdict own = HISTORY_NONE, theirs = HISTORY_NONE;
+        verdict = replicator_history_received(r, member, position, &own, &theirs);
+        if (verdict != HISTORY_DIVERGED)
+            replicator_pair_compared(r, member->id, own, theirs);
+    } else if (positions_is_behind(&r->positions, position, consensus_term(r->consensus),
+                                   consensus_last(r->consensus))) {
         verdict = HISTORY_SET_BACK;
+    }
     if (verdict == HISTORY_SET_BACK) {
         peer_fail_set_back(r, position);
         return false;

@@ -353,6 +353,20 @@ int consensus_step(struct consensus *c, const struct consensus_event *event,
     return rc;
 }
 
+static int boot_core(struct consensus *c, const struct consensus_boot *b, bool is_sole)
+{
+    struct raft_snapshot_metadata metadata = {0};
+    struct raft_event event = consensus_core_event(c, RAFT_START);
+    if (b->has_snapshot &&
+        consensus_core_configuration(b->snapshot.configuration, &metadata.configuration) < 0)
+        return ERR_CORRUPT;
+    consensus_boot_prepare(c, b, is_sole, &metadata, &event);
+    const int rc = consensus_core_step(c, &event);
+    if (rc == 0)
+        consensus_boot_finish(c, b, &event);
+    return rc;
+}
+
 static void free_consensus(struct consensus **c)
 {
     consensus_free(*c);
@@ -390,7 +404,7 @@ int consensus_new(const struct consensus_config *config, const struct consensus_
     *ret_update = (struct consensus_update){0};
     c->update = ret_update;
     const struct position before = {.role = CONSENSUS_FOLLOWER, .commit = boot->applied};
-    rc = consensus_boot_start(c, boot, is_sole);
+    rc = boot_core(c, boot, is_sole);
     if (rc == 0 && committed < boot->entry_count)
         rc = step_changed(c, boot->start_index + committed, boot->entries[committed].payload);
     if (rc == 0)

@@ -98,45 +98,43 @@ static struct raft_entry *boot_entries(const struct consensus_boot *b)
     return entries;
 }
 
-int consensus_boot_start(struct consensus *c, const struct consensus_boot *b, bool is_sole)
+void consensus_boot_prepare(struct consensus *c, const struct consensus_boot *b, bool is_sole,
+                            struct raft_snapshot_metadata *metadata, struct raft_event *event)
 {
-    struct raft_snapshot_metadata metadata = {0};
-    struct raft_event event = consensus_core_event(c, RAFT_START);
-    event.start.term = b->term;
-    event.start.voted_for = b->voted_for;
-    event.start.start_index = b->start_index;
+    event->start.term = b->term;
+    event->start.voted_for = b->voted_for;
+    event->start.start_index = b->start_index;
     if (b->has_snapshot) {
-        metadata.index = b->snapshot.index;
-        metadata.term = b->snapshot.term;
-        metadata.configuration_index = b->snapshot.configuration_index;
-        if (consensus_core_configuration(b->snapshot.configuration, &metadata.configuration) <
-            0)
-            return ERR_CORRUPT;
-        event.start.metadata = &metadata;
+        metadata->index = b->snapshot.index;
+        metadata->term = b->snapshot.term;
+        metadata->configuration_index = b->snapshot.configuration_index;
+        event->start.metadata = metadata;
         strbuf_add(&c->snapshot_configuration, b->snapshot.configuration);
         c->snapshot = b->snapshot;
         c->snapshot.configuration = strbuf_span(&c->snapshot_configuration);
     }
     if (is_sole && !c->is_held) { /* see leave_term() in consensus.c */
-        event.start.term++;
-        event.start.voted_for = c->config.id;
+        event->start.term++;
+        event->start.voted_for = c->config.id;
         c->update->has_vote = true;
-        c->update->term = event.start.term;
-        c->update->voted_for = event.start.voted_for;
+        c->update->term = event->start.term;
+        c->update->voted_for = event->start.voted_for;
     }
-    event.start.n_entries = (unsigned)b->entry_count;
-    event.start.entries = boot_entries(b);
+    event->start.n_entries = (unsigned)b->entry_count;
+    event->start.entries = boot_entries(b);
     c->last = c->durable = c->posted = b->start_index + b->entry_count - 1;
     c->commit = c->apply_to = b->applied;
     if (c->is_held) {
         c->commit = c->last; /* the only voter's disk is a majority */
         c->raft.id = 0;      /* or the core would elect itself in this step */
     }
-    const int rc = consensus_core_step(c, &event);
+}
+
+void consensus_boot_finish(struct consensus *c, const struct consensus_boot *b,
+                           struct raft_event *event)
+{
     c->raft.id = c->config.id;
-    if (rc == 0)
-        raft_free(event.start.entries); /* on failure libraft has freed them */
-    if (rc == 0 && b->older_count > 0)
+    raft_free(event->start.entries);
+    if (b->older_count > 0)
         boot_add_older(b, &c->raft.trail);
-    return rc;
 }

@@ -13,5 +13,13 @@ int consensus_boot_check(const struct consensus_boot *b);
 void consensus_boot_membership(const struct consensus_boot *b, struct membership *ret_members,
                                size_t *ret_committed);
 
-/* Runs libraft's start event. is_sole: this node is the only voter. */
-int consensus_boot_start(struct consensus *c, const struct consensus_boot *b, bool is_sole);
+struct raft_event;
+struct raft_snapshot_metadata;
+
+/* Fills libraft's start event. is_sole: this node is the only voter. */
+void consensus_boot_prepare(struct consensus *c, const struct consensus_boot *b, bool is_sole,
+                            struct raft_snapshot_metadata *metadata, struct raft_event *event);
+
+/* After that event has succeeded. If it fails, libraft has freed its entries. */
+void consensus_boot_finish(struct consensus *c, const struct consensus_boot *b,
+                           struct raft_event *event);

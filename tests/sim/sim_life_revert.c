@@ -206,7 +206,7 @@ void sim_life_revert_look(struct sim_life *l)
         revert_copy_disk(l, machine, "copy", &path);
         m->copy_id = l->ids[machine];
     } else if (m->copy_id != 0 &&
-               sim_life_below(l, REVERT_LOOKS
+               sim_life_below(l, (uint64_t)REVERT_LOOKS
                                      << (2 * (l->is_careful && l->history.is_forked))) == 0) {
         const uint64_t kind = sim_life_below(l, 4);
         (kind == 0 && !m->has_lost_log ? revert_begin_clone : revert_disk)(l, machine);
