@@ -70,15 +70,24 @@ def measure(count: int, seconds: float) -> dict[str, float]:
             "quiet_p99_ms": quiet["p99_ms"], "p99_ms": busy["p99_ms"], "lost": busy["lost"]}
 
 
+def summary(runs: tuple[dict[str, float], ...]) -> dict[str, float]:
+    """The medians of the rounds, and the sum of their losses."""
+    medians = {name: statistics.median(run[name] for run in runs) for name in runs[0]}
+    return medians | {"lost": sum(run["lost"] for run in runs)}
+
+
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--seconds", type=float, default=20, help="of each phase")
+    parser.add_argument("--seconds", type=float, default=10, help="of each phase")
+    parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--list", action="store_true")
     options = parser.parse_args()
     if options.list:
         print("webhooks")
         return 0
-    small, large = measure(SMALL, options.seconds), measure(LARGE, options.seconds)
+    rounds = [[measure(count, options.seconds) for count in (SMALL, LARGE)]
+              for _ in range(options.rounds)]
+    small, large = (summary(runs) for runs in zip(*rounds, strict=True))
     figures = json.dumps({SMALL: small, LARGE: large})
     print("#", figures)
     (ROOT / "build/bench").mkdir(parents=True, exist_ok=True)
@@ -87,8 +96,9 @@ def main() -> int:
     checks = [
         ("growth of the time", large["post_ms"] / small["post_ms"], growth),
         ("growth of the memory", large["peak_kib"] / max(small["peak_kib"], 1), growth),
-        ("others' p99 against the quiet one", large["p99_ms"] / large["quiet_p99_ms"],
-         LATENCY_FACTOR),
+        *((f"others' p99 against the quiet one, with {count} alerts",
+           run["p99_ms"] / run["quiet_p99_ms"], LATENCY_FACTOR)
+          for count, run in ((SMALL, small), (LARGE, large))),
         ("others' lost messages", small["lost"] + large["lost"], 0),
     ]
     print(f"1..{len(checks)}")
