@@ -336,6 +336,7 @@ struct jwt_claims auth_token_derive_claims(const struct auth_account *account,
     }
     claims.origin_id = parent->parent_id;
     claims.login_ms = parent->login_ms;
+    claims.login = parent->login;
     claims.client_id = parent->client_id;
     claims.source_key = parent->source_key;
     claims.source_cluster = parent->source_cluster;

@@ -243,13 +243,15 @@ static bool authorize_issue_code(struct oauth_call *call, struct jwt_claims *cla
     return code != NULL;
 }
 
-/* provider: NULL after a password. */
+/* sso: NULL after a password. */
 static void authorize_issue(struct oauth_call *call, const struct auth_account *account,
-                            const char *provider)
+                            const struct sso_login *sso)
 {
     const struct authorize *a = call->state;
     struct jwt_claims claims = auth_token_new_claims(account, call->arena);
-    claims.provider = provider;
+    claims.provider = sso ? sso->site.settings->provider : NULL;
+    claims.login = sso ? sso_login_describe(sso)
+                       : (struct jwt_login){.time_s = claims.login_ms / 1000, .amr = "pwd"};
     claims.client_id = call->client->name;
     claims.scope = a->fields[FIELD_SCOPE].value;
     if (!(authorize_is_implicit(call) ? authorize_issue_token(call, &claims)
@@ -288,14 +290,15 @@ static void authorize_at_provider(struct oauth_call *call, const struct authoriz
                         strbuf_span(&query));
 }
 
-void oauth_authorize_finish(struct oauth_call *call, const struct auth_account *account)
+void oauth_authorize_finish(const struct sso_login *login)
 {
+    struct oauth_call *call = login->call;
     struct authorize *a = call->state = arena_zeroed(call->arena, sizeof(*a));
     a->issuer = oauth_call_parameter(call, "iss");
     if (!a->issuer[0]) /* the login began at a node of 0.2.0 */
         a->issuer = oauth_call_url(call->http, "");
     if (oauth_call_is_enabled(call) && authorize_read(call, a))
-        authorize_issue(call, account, sso_site_settings(call->view, call->arena)->provider);
+        authorize_issue(call, &login->account, login);
 }
 
 void oauth_authorize_handle(struct httpd_request *request)

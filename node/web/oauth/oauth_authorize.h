@@ -5,11 +5,11 @@
 
 #include "cluster/services/http/httpd.h"
 
-struct auth_account;
-struct oauth_call;
+struct sso_login;
 
 void oauth_authorize_handle(struct httpd_request *request);
 
-/* Answers the authorization request in call->form for a user whom the identity provider has
- * authenticated. The request is checked again, because its client may have changed. */
-void oauth_authorize_finish(struct oauth_call *call, const struct auth_account *account);
+/* Answers the authorization request in the login's call->form for a user whom the identity
+ * provider has authenticated. The request is checked again, because its client may have
+ * changed. */
+void oauth_authorize_finish(const struct sso_login *login);

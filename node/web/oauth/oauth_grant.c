@@ -31,6 +31,7 @@ static void grant_issue(struct oauth_call *call, bool has_refresh_token, uint64_
     const uint64_t lifetime_s = settings.oauth_access_token_lifetime_ms / 1000;
     claims.id = call->token.claims.id;
     claims.login_ms = call->token.claims.login_ms;
+    claims.login = call->token.claims.login;
     claims.provider = call->token.claims.provider;
     claims.client_id = call->client->name;
     claims.scope = call->token.claims.scope[0] ? call->token.claims.scope : OAUTH_CALL_SCOPE;

@@ -7,6 +7,7 @@
 #include "base/sys/entropy.h"
 #include "base/sys/log.h"
 #include "base/sys/metric.h"
+#include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "base/util/hex.h"
 #include "cluster/services/directory/directory_home.h"
@@ -49,6 +50,18 @@ struct sso_login *sso_login_new(struct oauth_call *call)
 }
 
 /* ---- The outcome ------------------------------------------------------------------------ */
+
+struct jwt_login sso_login_describe(const struct sso_login *login)
+{
+    const struct sso_claims *claims = &login->claims;
+    return (struct jwt_login){.time_s = claims->auth_time_s ? (uint64_t)claims->auth_time_s
+                                                            : monoclock_wall_us() / 1000000,
+                              .is_time_assumed = claims->auth_time_s == 0,
+                              .acr = claims->acr,
+                              .amr = claims->amr,
+                              .session = claims->session,
+                              .subject = claims->subject};
+}
 
 Admin__SsoTest *sso_login_find_test(struct sso_login *login)
 {
@@ -162,7 +175,7 @@ static void sso_spent(bool is_first, void *arg)
     login->call->form = span_text(login->query);
     login->call->bad_parameter = NULL;
     if (login->purpose == SSO_FOR_OAUTH)
-        oauth_authorize_finish(login->call, &login->account);
+        oauth_authorize_finish(login);
     else if (login->purpose == SSO_FOR_CONSOLE)
         sso_console_finish(login);
     else if (!sso_record_test(login))

@@ -56,3 +56,6 @@ void sso_login_refuse(struct sso_login *login, int status, const char *shown);
 
 /* The waiting test with the nonce in the login's query, or NULL. */
 Admin__SsoTest *sso_login_find_test(struct sso_login *login);
+
+/* What the provider has said about the login, for a token. The texts are the login's. */
+struct jwt_login sso_login_describe(const struct sso_login *login);

@@ -55,6 +55,12 @@ static const struct jwt_claim {
     {"app_cred", offsetof(struct jwt_claims, application_index), true},
     {"iat_ms", offsetof(struct jwt_claims, issued_ms), true},
     {"gen", offsetof(struct jwt_claims, generation), true},
+    {"auth_time", offsetof(struct jwt_claims, login.time_s), true},
+    {"auth_assumed", offsetof(struct jwt_claims, login.is_time_assumed), true},
+    {"acr", offsetof(struct jwt_claims, login.acr), false},
+    {"amr", offsetof(struct jwt_claims, login.amr), false},
+    {"sid", offsetof(struct jwt_claims, login.session), false},
+    {"psub", offsetof(struct jwt_claims, login.subject), false},
 };
 enum { JWT_CLAIMS = COUNT_OF(jwt_claim_table) };
 

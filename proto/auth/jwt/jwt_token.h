@@ -29,6 +29,18 @@ enum jwt_token_type {
     JWT_TOKEN_CONSOLE_CODE, /* proves such a login to the console */
 };
 
+/* How the user logged in. Every token that comes from that login has a copy. */
+struct jwt_login {
+    /* auth_time: the interactive login, at the identity provider or at the password page. It is
+     * earlier than auth_ms if the provider had a session. 0: unknown. */
+    uint64_t time_s;
+    uint64_t is_time_assumed; /* auth_assumed: the provider gave none; it answered at time_s */
+    const char *acr;          /* of OpenID Connect, or SAML's AuthnContextClassRef */
+    const char *amr;          /* methods (RFC 8176), separated by spaces */
+    const char *session;      /* sid: a hash of the provider's sid */
+    const char *subject;      /* psub: a hash of the provider's sub */
+};
+
 /* Texts are UTF-8. NULL, "" and 0 are not written; after parsing, an absent text is "". */
 struct jwt_claims {
     const char *issuer;         /* iss; always the issuer of the key, so ignored when writing */
@@ -56,6 +68,7 @@ struct jwt_claims {
     uint64_t application_index; /* app_cred: the same for the application user */
     uint64_t issued_ms;         /* iat_ms: of an access token */
     uint64_t generation;        /* gen: of a refresh token that has replaced another */
+    struct jwt_login login;
 };
 
 /* Appends a token. A key that the type does not need may be NULL. Returns 0, ERR_TOO_BIG, or

@@ -209,6 +209,19 @@ static bool oidc_take_user(json_t *payload, const struct oidc_token_terms *terms
     return sso_claims_set_user(claims, terms->claim, span_text(user));
 }
 
+static void oidc_read_login(const json_t *payload, const struct oidc_token_terms *terms,
+                            struct sso_claims *claims)
+{
+    const json_t *methods = json_object_get(payload, "amr");
+    const double time_s = json_number_value(json_object_get(payload, "auth_time"));
+    claims->auth_time_s = time_s >= 1 ? (int64_t)MIN(time_s, (double)terms->now_s) : 0;
+    sso_claims_set_acr(claims, span_text(oidc_member(payload, "acr")));
+    for (size_t i = 0; i < json_array_size(methods); i++)
+        sso_claims_add_amr(claims, span_text(json_string_value(json_array_get(methods, i))));
+    sso_claims_make_id(terms->issuer, "sid", oidc_member(payload, "sid"), claims->session);
+    sso_claims_make_id(terms->issuer, "sub", oidc_member(payload, "sub"), claims->subject);
+}
+
 static bool oidc_read_identity(json_t *payload, const struct oidc_token_terms *terms,
                                struct oidc_token_identity *identity, struct sso_claims *claims)
 {
@@ -216,6 +229,7 @@ static bool oidc_read_identity(json_t *payload, const struct oidc_token_terms *t
     if (!oidc_take_user(payload, terms, claims) || !oidc_check_domain(payload, terms, claims) ||
         (needs_signal && !oidc_read_signals(payload, &identity->is_email_verified, claims)))
         return false;
+    oidc_read_login(payload, terms, claims);
     identity->is_sufficient = claims->user[0] && (!needs_signal || identity->is_email_verified);
     identity->wants_userinfo = needs_signal || !claims->user[0];
     return true;

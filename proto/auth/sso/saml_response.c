@@ -14,6 +14,8 @@
 #define NS_S   SAML_METADATA_NS_SIGNATURE
 #define NS_E   SAML_RESPONSE_NS_ENCRYPTION
 #define NS_E11 SAML_RESPONSE_NS_ENCRYPTION_11
+/* Entra ID and AD FS list the methods of a login in this attribute. */
+#define SAML_METHODS "http://schemas.microsoft.com/claims/authnmethodsreferences"
 
 struct saml_reading {
     const struct saml_response_terms *terms;
@@ -238,6 +240,8 @@ static bool saml_take_value(const struct saml_reading *r, const char *name,
 {
     const struct span text = span_text(saml_text(r, value));
     sso_claims_note(r->claims, span_text(name), text);
+    if (strcmp(name, SAML_METHODS) == 0)
+        sso_claims_add_amr(r->claims, text);
     return !is_user || sso_claims_set_user(r->claims, r->terms->attribute, text);
 }
 
@@ -251,6 +255,17 @@ static bool saml_read_statement(const struct saml_reading *r, const struct xml_n
                                  saml_is_user_attribute(a, r->terms->attribute)))
                 return false;
     return true;
+}
+
+static void saml_read_login(const struct saml_reading *r, const struct xml_node *statement)
+{
+    const struct xml_node *context = saml_child(statement, "AuthnContext", NS_A);
+    const char *name = saml_text(r, saml_child(context, "AuthnContextClassRef", NS_A));
+    int64_t time_s = 0;
+    if (saml_metadata_parse_time(saml_attribute(statement, "AuthnInstant"), &time_s) &&
+        time_s > 0)
+        r->claims->auth_time_s = MIN(time_s, r->terms->now_s);
+    sso_claims_set_acr(r->claims, span_text(name));
 }
 
 bool saml_response_read_assertion(struct span document, const struct saml_response_terms *terms,
@@ -269,6 +284,7 @@ bool saml_response_read_assertion(struct span document, const struct saml_respon
         return false;
     if (!saml_child(root, "AuthnStatement", NS_A))
         return sso_claims_refuse(claims, "the assertion has no AuthnStatement");
+    saml_read_login(&r, saml_child(root, "AuthnStatement", NS_A));
     if (name_id &&
         !saml_take_value(&r, "NameID", name_id, strcmp(terms->attribute, "NameID") == 0))
         return false;
