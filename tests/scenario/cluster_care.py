@@ -175,8 +175,12 @@ def wrong_state():
     made = cluster()
     node = made.followers()[0]
     restart(node, "statedb.put=1")
-    made.wait_well()
     node.process.allow(DAMAGED)
+    # The first write spoils the hash. The status shows that before the next state check does.
+    other = next(n for n in made.nodes if n is not node)
+    other.insist("user", "add", "first", "--password-stdin", stdin="x\n")
+    wait_for("report of the wrong state", lambda: "have different hashes" in told(other)
+             or node.process.poll() is not None)
     code = write_until_end(made, node)
     expect(code == DAMAGED, node.name, "ended with", code, node.tail())
     expect(said(node, "the state of this node diverged from the others"), node.tail())
