@@ -222,6 +222,35 @@ static void guess_forgive(struct auth_penalty *g, struct span key, uint64_t now_
     pair->succeeded_ms = now_ms ? now_ms : 1;
 }
 
+/* A referral counts as a success of its own pair. The key of the address's count ends after the
+ * NUL, and its `next_ms` is the end of the period. */
+bool auth_penalty_may_refer(struct auth_penalty *g, struct span account,
+                            const struct sockaddr_storage *peer, unsigned most, uint64_t now_ms)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+    bool is_allowed = false;
+    rwlock_write(&g->lock);
+    guess_keys(g, span_of("", 1), peer, &key, &is_allowed);
+    strbuf_add(&key, account);
+    const struct guess_entry *pair = guess_find(g, strbuf_span(&key), now_ms);
+    is_allowed = is_allowed || (pair && pair->succeeded_ms);
+    if (!is_allowed) {
+        struct guess_entry *count =
+            guess_touch(g, span_first(strbuf_span(&key), ADDRESS_SIZE + 1), now_ms);
+        if (count->next_ms <= now_ms) {
+            count->next_ms = now_ms + AUTH_PENALTY_FORGET_MS;
+            count->failures = 0;
+        }
+        is_allowed = count->failures < most;
+        if (is_allowed) {
+            count->failures++;
+            guess_touch(g, strbuf_span(&key), now_ms)->succeeded_ms = MAX(now_ms, 1);
+        }
+    }
+    rwlock_leave(&g->lock);
+    return is_allowed;
+}
+
 void auth_penalty_succeeded(struct auth_penalty *g, struct span account,
                             const struct sockaddr_storage *peer, uint64_t now_ms)
 {

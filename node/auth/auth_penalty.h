@@ -16,6 +16,7 @@
  * Threads: any. It has its own lock, so one table serves all interfaces of a node. */
 #pragma once
 
+#include <stdbool.h>
 #include <stdint.h>
 #include <sys/socket.h>
 
@@ -54,6 +55,13 @@ void auth_penalty_failed(struct auth_penalty *g, struct span account,
                          const struct sockaddr_storage *peer, uint64_t now_ms);
 void auth_penalty_succeeded(struct auth_penalty *g, struct span account,
                             const struct sockaddr_storage *peer, uint64_t now_ms);
+
+/* Whether peer may learn the home cluster of an account. An address learns at most `most` new
+ * ones in AUTH_PENALTY_FORGET_MS, and may ask again for those. Trusted networks have no limit.
+ */
+bool auth_penalty_may_refer(struct auth_penalty *g, struct span account,
+                            const struct sockaddr_storage *peer, unsigned most,
+                            uint64_t now_ms);
 
 /* What delays an account's logins from one address. */
 struct auth_penalty_row {

@@ -7,6 +7,7 @@
 #include "base/util/mem.h"
 #include "cluster/services/edge/edge_policy.h"
 #include "node/auth/auth_state.h"
+#include "node/auth/credentials.h"
 #include "node/auth/single_use.h"
 #include "proto/http/http_params.h"
 #include "replication/replica.h"
@@ -171,6 +172,11 @@ bool auth_service_refer_home(struct auth_check *check, struct span name)
         (check->has_account && (account->is_im_enabled || is_usable)) ||
         directory_home_find(view, name, &check->arena, &check->home) != DIRECTORY_HOME_PEER)
         return false;
+    if (!credentials_may_refer(check->service->shared->penalty, view, check->home.address,
+                               &check->peer, loop_now_ms(check->service->loop))) {
+        check->home = (struct directory_home){0};
+        return false;
+    }
     auth_service_finish(check, check->home.is_reachable ? AUTH_REFUSED : AUTH_UNAVAILABLE,
                         LOGIN_REASON_NOT_HOME,
                         directory_home_text(&check->home, &check->arena));

@@ -90,6 +90,18 @@ void credentials_free(struct credentials *c)
     free(c);
 }
 
+bool credentials_may_refer(struct auth_penalty *throttle, const struct statedb_view *view,
+                           const char *address, const struct sockaddr_storage *peer,
+                           uint64_t now_ms)
+{
+    struct cluster_settings settings;
+
+    cluster_settings_get(&settings, view);
+    return settings.auth_home_lookups_max == 0 ||
+           auth_penalty_may_refer(throttle, span_text(address), peer,
+                                  settings.auth_home_lookups_max, now_ms);
+}
+
 struct ldap_auth *credentials_ldap(struct credentials *c)
 {
     return c->ldap;

@@ -23,6 +23,8 @@ struct ldap_auth;
 struct loop;
 struct pool;
 struct replica;
+struct sockaddr_storage;
+struct statedb_view;
 
 /* All borrowed. Returns 0, or an error if a thread cannot be started. */
 int credentials_new(struct replica *replica, struct pool *pool,
@@ -35,6 +37,12 @@ void credentials_free(struct credentials *c);
 
 /* The node's one table of failed logins. */
 struct auth_penalty *credentials_throttle(struct credentials *c);
+
+/* Whether a client that has not logged in may learn the home cluster of a peer's user
+ * (auth.home_lookups_max). If not, answer as for an unknown user. */
+bool credentials_may_refer(struct auth_penalty *throttle, const struct statedb_view *view,
+                           const char *address, const struct sockaddr_storage *peer,
+                           uint64_t now_ms);
 
 struct ldap_auth *credentials_ldap(struct credentials *c);
 

@@ -180,6 +180,36 @@ def unknown_names_delay_the_answer_for_a_peers_user() -> None:
 
 
 @case
+def one_client_learns_only_a_few_homes() -> None:
+    hq, eu, _ = opened()
+    hq.ctl("setting", "set", "auth.home_lookups_max", "1")
+    restart(hq)
+    try:
+        for _ in range(2):
+            expect(eu.address in xmpp_answer("PLAIN", f"\0{LENA}\0any"))
+        for attempt in (
+            lambda name: ("PLAIN", f"\0{name}\0any"),
+            functools.partial(tokens.oauthbearer, "forged"),
+        ):
+            expect(xmpp_answer(*attempt(GRACE)) == xmpp_answer(*attempt(f"nobody@{DOMAIN}")))
+        expect(soap_failure(GRACE, "any") == soap_failure("nobody", "any"))
+        wire = Wire(hq, is_direct=True)
+        wire.open(sender=GRACE)
+        expect("mechanisms" in show(wire.next()))
+        wire.cut()
+        with sip.Agent(hq, "lena", password="") as phone:
+            phone.register(status=302)
+        with sip.Agent(hq, "g.hopper", password="", address=phone.address) as phone:
+            phone.register(status=401)
+        hq.ctl("setting", "set", "auth.trusted_networks", "127.0.0.0/8")
+        expect(eu.address in xmpp_answer("PLAIN", f"\0{GRACE}\0any"))
+    finally:
+        hq.ctl("setting", "set", "auth.trusted_networks", "--default")
+        hq.ctl("setting", "set", "auth.home_lookups_max", "--default")
+        restart(hq)
+
+
+@case
 def a_login_from_outside_leads_to_the_home_s_edge() -> None:
     hq, eu, _ = opened()
 

@@ -256,6 +256,14 @@ static const struct settings_key keys[] = {
                  "application user, if above password.length_min."),
     SETTINGS_BOOL(struct cluster_settings, password_rejects_name, "password.reject_name",
                   "false", "Whether a new local password must not contain the user's name."),
+    SETTINGS_BOOL(struct cluster_settings, password_rejects_common, "password.reject_common",
+                  "false",
+                  "Whether a new local password must not be a common or easily guessed one."),
+    SETTINGS_U32(
+        struct cluster_settings, auth_home_lookups_max, "auth.home_lookups_max", "0", "0",
+        "10000",
+        "For how many users of peer clusters a node tells one IP address the home cluster "
+        "in 15 minutes; 0: no limit. auth.trusted_networks are exempt."),
     SETTINGS_BOOL(struct cluster_settings, auth_plain, "auth.plain", "true",
                   "Whether SASL PLAIN is allowed (over TLS only)."),
     SETTINGS_TEXT(struct cluster_settings, auth_scram_mechanisms, "auth.scram_mechanisms",
@@ -403,6 +411,9 @@ static const struct settings_key keys[] = {
     SETTINGS_DURATION(struct cluster_settings, admin_session_lifetime_ms,
                       "admin.session_lifetime", "8h", "1m", "7d",
                       "How long a login to the console or the admin API lasts."),
+    SETTINGS_BOOL(struct cluster_settings, admin_requires_second_factor,
+                  "admin.require_second_factor", "false",
+                  "Whether a password gives an administrative role only with a second factor."),
     SETTINGS_BOOL(struct cluster_settings, new_destination_needs_secret,
                   "admin.new_destination_needs_secret", "false",
                   "Whether a change or test that sends a stored secret to a new server is "

@@ -173,7 +173,9 @@ struct cluster_settings {
     uint32_t auth_iterations;                                   /* for newly stored passwords */
     uint32_t password_length_min;                               /* characters */
     uint32_t password_admin_length_min;
-    bool password_rejects_name;
+    bool password_rejects_name, password_rejects_common;
+    bool admin_requires_second_factor;
+    uint32_t auth_home_lookups_max;
     bool auth_plain;                /* offer PLAIN (inside TLS) */
     char auth_scram_mechanisms[64]; /* "SCRAM-SHA-1 SCRAM-SHA-256", or "none" */
     uint32_t auth_token_days;       /* token lifetime (XEP-0484); 0 disables tokens */

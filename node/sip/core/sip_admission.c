@@ -236,6 +236,19 @@ static void admission_report(struct sip_incoming *request, const struct sip_dige
                                              .mechanism = "digest"});
 }
 
+/* Answers the request and returns true if it is from a peer's user, within the limit. */
+static bool admission_refer_home(struct sip_admission *a, struct sip_incoming *request,
+                                 const struct sockaddr_storage *peer)
+{
+    const struct sip_msg_uri *from = &request->message->from.uri;
+    struct directory_home home;
+    return sip_home_find(request, from, &home) &&
+           credentials_may_refer(credentials_throttle(a->context->credentials),
+                                 replica_view(a->context->replica), home.address, peer,
+                                 loop_now_ms(a->context->loop)) &&
+           sip_home_redirect(request, from);
+}
+
 static bool admission_check_password(struct sip_admission *a, struct sip_incoming *request,
                                      const struct sip_digest *digest,
                                      const struct sockaddr_storage *peer)
@@ -252,7 +265,7 @@ static bool admission_check_password(struct sip_admission *a, struct sip_incomin
         admission_report(request, digest, peer, user, LOGIN_REASON_THROTTLED);
         return admission_throttle(request);
     }
-    if (!user && sip_home_redirect(request, &request->message->from.uri))
+    if (!user && admission_refer_home(a, request, peer))
         return false;
     const char *ha1 = digest->algorithm == SIP_DIGEST_MD5 ? credential.md5 : credential.sha256;
     if (sip_digest_verify(digest, request->message->method_name, span_text(ha1)) && user) {
@@ -369,9 +382,9 @@ static bool admission_take_user(struct sip_admission *a, struct sip_incoming *re
     struct span from;
     const struct sip_msg_uri *uri = &request->message->from.uri;
     const bool is_local = sip_target_find(request, uri, &from) == SIP_TARGET_USER;
-    /* The home of an IM address is no secret. Other names wait for the digest's throttle. */
+    /* An IM address is referred at once. Other names wait for the digest's throttle. */
     if (!is_local && from.size && read_peer_home(replica_view(a->context->replica), from) &&
-        sip_home_redirect(request, uri))
+        admission_refer_home(a, request, peer))
         return false;
     if (!admission_by_certificate(request, ssl, peer) && !admission_by_digest(a, request, peer))
         return false;

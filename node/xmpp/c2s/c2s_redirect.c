@@ -10,6 +10,7 @@
 #include "cluster/services/directory/directory_home.h"
 #include "cluster/services/edge/edge_policy.h"
 #include "cluster/services/peering/peer_home.h"
+#include "node/auth/credentials.h"
 #include "node/im/core/im.h"
 #include "node/xmpp/c2s/c2s_state.h"
 #include "node/xmpp/c2s/redirect_guard.h"
@@ -80,6 +81,7 @@ static bool c2s_redirect_by_header(const struct c2s *c, struct span user,
 {
     CLEANUP(arena_done) struct arena arena = {0};
     const struct im *im = c->service->config.im;
+    const struct c2s_sasl_service *sasl = &c->service->config.sign_in;
     const uint64_t peer = user.size ? im_peer_of(im, user) : 0;
     struct directory_home home;
 
@@ -90,7 +92,9 @@ static bool c2s_redirect_by_header(const struct c2s *c, struct span user,
                                        .peer = read_peer(im_view(im), peer, &arena)};
     else if (directory_home_of_address(im_view(im), user, &arena, &home) !=
                  DIRECTORY_HOME_PEER ||
-             !home.is_reachable)
+             !home.is_reachable ||
+             !credentials_may_refer(sasl->penalty, im_view(im), home.address, &c->peer,
+                                    loop_now_ms(sasl->loop)))
         return false;
     return c2s_redirect_to_peer(c, &home, ret_host);
 }

@@ -362,17 +362,21 @@ static void c2s_sasl_refuse(struct c2s_sasl *s)
 
     c2s_sasl_account(s, &account);
     /* The answer for a peer's user does not depend on the secret, so it is no guess. */
-    if (c2s_sasl_may_name_home(s) &&
+    const bool is_referred =
+        c2s_sasl_may_name_home(s) &&
         directory_home_of_address(replica_view(s->service->replica),
                                   strbuf_span(s->referred.size ? &s->referred : &account),
-                                  &arena, &home) == DIRECTORY_HOME_PEER)
+                                  &arena, &home) == DIRECTORY_HOME_PEER &&
+        credentials_may_refer(s->service->penalty, replica_view(s->service->replica),
+                              home.address, &s->peer, loop_now_ms(s->service->loop));
+    if (is_referred)
         c2s_sasl_report(s, LOGIN_REASON_NOT_HOME, home.address, NULL);
     else if (x->is_guess)
         auth_penalty_failed(s->service->penalty, strbuf_span(&account), &s->peer,
                             loop_now_ms(s->service->loop));
     metric_add(s->service->metrics->refused, 1);
     c2s_sasl_report_failure(s, LOGIN_REASON_NONE);
-    if (home.peer)
+    if (is_referred)
         s->events->referred(s->arg, &home, x->is_exhausted);
     else
         s->events->refused(s->arg, x->condition, x->why, x->is_exhausted);
