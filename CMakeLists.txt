@@ -59,7 +59,7 @@ endfunction()
 add_layer(base PkgConfig::UV PkgConfig::OPENSSL PkgConfig::CARES Threads::Threads)
 add_layer(proto base protos llhttp PkgConfig::EXPAT PkgConfig::NGHTTP2 PkgConfig::IDN
           PkgConfig::JANSSON PkgConfig::YAML PkgConfig::CJOSE PkgConfig::SOFIA PkgConfig::ICAL
-          PkgConfig::ICU PkgConfig::ZLIB)
+          PkgConfig::ICU PkgConfig::ZLIB ${ZXCVBN_LIBRARY})
 # The product's only C++ file. The programs are still linked by the C compiler, with its flags.
 set(CMAKE_CXX_LINKER_PREFERENCE_PROPAGATES OFF)
 add_library(table_checksum STATIC replication/log/table_checksum.cc)

@@ -45,6 +45,18 @@ static const struct setup_value setup_values_secure_rows[] = {
      "true",
      "passwords.name",
      "a password may contain the user's name"},
+    /* A password must not be a common one */
+    {.setting = "password.reject_common",
+     "true",
+     "passwords.common",
+     "a password may be one of the most common ones"},
+    /* One IP address cannot [find the homes](../reference/protocol/sasl.md#throttling) of many
+     * users */
+    {.setting = "auth.home_lookups_max",
+     "200",
+     "security.homes",
+     "anybody can find out which addresses belong to users of peer clusters",
+     .is_limit = true},
     /* Searching for this cluster's users needs a login, even at peer clusters */
     {.setting = "uds.require_authentication",
      "true",

@@ -122,6 +122,7 @@ def installs_and_forms_a_cluster_from_the_repository():
         expect(first.run("stat -c '%U %G %a' /etc/presenced/im1.{secret,tls.pem}")
                == "root presenced 640\n" * 2)
         first.run("presencectl setting set password.reject_name false")
+        first.run("presencectl setting set password.reject_common false")
         first.add_users("bob", "carol")
         bob, carol = signed_in(first, "bob"), signed_in(second, "carol")
         bob.message(carol.jid, "installed")

@@ -225,6 +225,7 @@ class Member(Container):
     def add_users(self, *names):
         expect("has the recommended" in str(self.ctl("setting", "recommend", "--dry-run")))
         self.ctl("setting", "set", "password.reject_name", "false")
+        self.ctl("setting", "set", "password.reject_common", "false")
         for name in names:
             self.ctl("user", "add", name, "--password-stdin", stdin=PASSWORD.format(name))
 

@@ -23,7 +23,7 @@ from wire import signed_in
 
 NOTES = {"passwords.length", "passwords.admin_length", "passwords.name", "security.directory",
          "security.destinations", "security.synced_fields", "security.vcard", "security.sip",
-         "security.refresh", "security.senders"}
+         "security.refresh", "security.senders", "passwords.common", "security.homes"}
 BEHIND_NAT = "im1.cloud.example.com"
 to_close = contextlib.ExitStack()
 
@@ -112,6 +112,7 @@ def setup_secure_gives_a_new_cluster_safe_values():
         prints(im1, "presencectl check passwords security --strict", 0, "checks passed")
         prints(im1, "presencectl setting get presence.temporary", 0, "false")
         prints(im1, "presencectl user add bob", 1, "at least 8 characters", password="short")
+        prints(im1, "presencectl user add bob", 1, "too common", password="password")
         im1.ctl("setting", "set", "password.length_min", 6)
         prints(im1, setup, 0, "keeps its password", password="x")
         prints(im1, "presencectl check passwords --strict", 4, "fewer than 8")

@@ -5,6 +5,7 @@
 #include <strings.h>
 
 #include "cluster/services/config/cluster_settings.h"
+#include "proto/auth/common_password.h"
 #include "proto/auth/saslprep.h"
 #include "replication/read/read.h"
 
@@ -57,12 +58,18 @@ bool directory_password_check(const struct cluster_settings *settings, struct sp
     const bool has_name =
         settings->password_rejects_name &&
         (password_has_name(text, user_id) || password_has_name(text, address));
+    const bool is_common =
+        is_valid && settings->password_rejects_common && common_password_matches(text);
 
     OPENSSL_cleanse(&prepared, sizeof(prepared));
     if (is_short)
         return object_value_fail(
             ret_error, RPC_STATUS_INVALID_ARGUMENT, "choose another password",
             "the password must have at least %u characters", settings->password_length_min);
+    if (is_common && !has_name)
+        return object_value_fail(ret_error, RPC_STATUS_INVALID_ARGUMENT,
+                                 "choose another password, such as several unrelated words",
+                                 "the password is too common or too easy to guess");
     return !has_name ||
            object_value_fail(ret_error, RPC_STATUS_INVALID_ARGUMENT, "choose another password",
                              "the password must not contain the user's name");

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The policy for new local passwords: the settings password.length_min,
- * password.admin_length_min and password.reject_name. It judges a password as SASLprep leaves
- * it, and accepts one that SASLprep refuses, because hashing reports that. Threads: any. */
+ * password.admin_length_min, password.reject_name and password.reject_common. It judges a
+ * password as SASLprep leaves it, and accepts one that SASLprep refuses, because hashing
+ * reports that. Threads: any. */
 #pragma once
 
 #include "proto/rpc/object/object_value.h"
