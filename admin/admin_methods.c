@@ -6,6 +6,8 @@
 #include "admin/access/audit_syslog.h"
 #include "admin/access/audit_trail.h"
 #include "admin/access/credential_copy.h"
+#include "admin/access/factor_api.h"
+#include "admin/access/factor_check.h"
 #include "admin/bulk/bulk_module.h"
 #include "admin/compliance/admin_retention.h"
 #include "admin/compliance/compliance_search.h"
@@ -116,6 +118,8 @@ static const struct services_module *const modules[] = {
     &access_credential_module,
     &credential_copy_module,
     &access_login_module,
+    &factor_api_module,
+    &factor_check_module,
     &directory_module,
     &search_module,
     &job_module,

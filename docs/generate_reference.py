@@ -46,8 +46,8 @@ API_TASKS = {
     "Presence and events": "Presence NamedEvent Event Session Pws Calendar CalendarServer",
     "Rooms and messages": "Room Message Webhook Announcement PushSettings PushApp PushDevice",
     "LDAP directories": "LdapSystem LdapDirectory LdapFilter LdapAuthentication Ldap",
-    "Logins and credentials": "Auth ApiToken AdminCertificate AppUser Login Oauth OauthClient "
-                              "SingleSignOn IdentityProvider Sso",
+    "Logins and credentials": "Auth ApiToken SecondFactor AdminCertificate AppUser Login Oauth "
+                              "OauthClient SingleSignOn IdentityProvider Sso",
     "Archives and compliance": "Archive Retention Compliance Feed AuditRecord AuditSyslog",
     "Backup and restore": "BackupSchedule ScheduledBackup Backup Restore PartialRestore Deletion",
     "Nodes and settings": "Cluster Node Group GroupDescription Setting Authority Time "

@@ -19,6 +19,7 @@
 #include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/core/services_context.h"
+#include "cluster/services/directory/directory_factor.h"
 #include "cluster/services/directory/directory_user.h"
 #include "cluster/services/grant/grant.h"
 #include "cluster/services/login/login_event.h"
@@ -31,6 +32,7 @@
 #include "replication/replica.h"
 
 #define ACCESS_SESSION_PREFIX "pas_"
+#define ACCESS_SSO_MARK       "s" /* ends the nonce of a single sign-on login; it is no hex digit */
 
 enum { /* hex digits */
        ACCESS_MAC_SIZE = 2 * ACCESS_CALLER_HASH_SIZE,
@@ -186,9 +188,10 @@ static void access_caller_token(const struct services_context *services, struct 
 /* ---- Sessions: MAC, nonce, expiry "." user in base64 ------------------------------------- */
 
 /* Computes a session token's MAC. It covers the version of the user's password, so a password
- * change ends the session. */
+ * change ends the session. So does a change of the second factor that the login has used. */
 static bool access_caller_sign(const struct statedb_view *view, struct span user,
-                               struct span claims, char ret_digits[ACCESS_MAC_SIZE])
+                               uint64_t factor_index, struct span claims,
+                               char ret_digits[ACCESS_MAC_SIZE])
 {
     CLEANUP(read_node_authority_done) Store__AuthorityRow *ca = NULL;
     CLEANUP(strbuf_done) struct strbuf text = {0};
@@ -198,6 +201,8 @@ static bool access_caller_sign(const struct statedb_view *view, struct span user
         return false;
     strbuf_printf(&text, "presenced admin session %" PRIu64 " %" PRIu64 " ", row->created_us,
                   row->credentials_index);
+    if (factor_index)
+        strbuf_printf(&text, "factor %" PRIu64 " ", factor_index);
     strbuf_add(&text, claims);
     if (!HMAC(EVP_sha256(), ca->key, (int)strlen(ca->key), (const uint8_t *)text.data,
               text.size, mac, NULL))
@@ -206,8 +211,8 @@ static bool access_caller_sign(const struct statedb_view *view, struct span user
     return true;
 }
 
-bool access_caller_new_session(const struct statedb_view *view, struct span user,
-                               uint64_t expires_us, struct strbuf *out)
+bool access_caller_new_session(const struct statedb_view *view,
+                               const struct access_caller_login *login, struct strbuf *out)
 {
     CLEANUP(strbuf_done) struct strbuf claims = {0};
     char digits[ACCESS_MAC_SIZE];
@@ -215,9 +220,12 @@ bool access_caller_new_session(const struct statedb_view *view, struct span user
     entropy_fill(&random, sizeof(random));
     strbuf_printf(&claims, "t%0*" PRIx64 "%04x", ACCESS_LOGIN_SIZE, wallclock_us() / 1000,
                   (unsigned)random);
-    strbuf_printf(&claims, "%" PRIu64 ".", expires_us);
-    base64_encode(&claims, user);
-    if (!access_caller_sign(view, user, strbuf_span(&claims), digits))
+    if (login->is_sso)
+        claims.data[claims.size - 1] = ACCESS_SSO_MARK[0];
+    strbuf_printf(&claims, "%" PRIu64 ".", login->expires_us);
+    base64_encode(&claims, login->user);
+    if (!access_caller_sign(view, login->user, login->factor_index, strbuf_span(&claims),
+                            digits))
         return false;
     strbuf_printf(out, ACCESS_SESSION_PREFIX "%.*s%s", (int)sizeof(digits), digits,
                   claims.data);
@@ -242,6 +250,20 @@ static bool access_caller_is_granted(const struct statedb_view *view, struct spa
     return grant_check(view, &grant) == GRANT_VALID;
 }
 
+/* Finds the second factor that the session's login must have used. Returns false if the user
+ * lacks a required one. */
+static bool access_caller_factor(const struct statedb_view *view, struct span user,
+                                 struct span nonce, uint64_t *ret_index)
+{
+    READ_OWNED Store__UserRow *row = NULL;
+    if (span_is(span_from(nonce, ACCESS_CALLER_ID_SIZE - 1), ACCESS_SSO_MARK))
+        return true;
+    if (read_user(view, user, &row) != 1)
+        return false;
+    *ret_index = row->second_factor ? row->second_factor->index : 0;
+    return row->second_factor || !directory_factor_is_required(view);
+}
+
 static void access_caller_session(const struct statedb_view *view, struct span token,
                                   struct arena *arena, struct rpc_caller *caller)
 {
@@ -251,10 +273,11 @@ static void access_caller_session(const struct statedb_view *view, struct span t
     const struct span rest = span_from(claims, nonce.size);
     const size_t dot = span_index(rest, '.');
     char digits[ACCESS_MAC_SIZE];
-    uint64_t expires_us = 0;
+    uint64_t expires_us = 0, factor_index = 0;
     if (decimal_u64(span_first(rest, dot), &expires_us) < 0 ||
         base64_decode(&user, span_from(rest, dot + 1)) < 0 || user.size == 0 ||
-        !access_caller_sign(view, strbuf_span(&user), claims, digits) ||
+        !access_caller_factor(view, strbuf_span(&user), nonce, &factor_index) ||
+        !access_caller_sign(view, strbuf_span(&user), factor_index, claims, digits) ||
         CRYPTO_memcmp(digits, token.ptr, sizeof(digits)) != 0 || expires_us <= wallclock_us() ||
         access_caller_read(view, &kinds_access_logout, nonce, arena) ||
         !access_caller_is_granted(view, strbuf_span(&user), nonce, expires_us, arena)) {

@@ -37,9 +37,16 @@ void access_caller_identify(const struct services_context *services, struct acce
 /* The caller's IP address; 127.0.0.1 for the admin socket. */
 struct sockaddr_storage access_caller_peer(const struct rpc_caller *caller);
 
+struct access_caller_login {
+    struct span user;
+    uint64_t expires_us;
+    uint64_t factor_index; /* of the second factor that was checked; 0: none */
+    bool is_sso;
+};
+
 /* Appends a session token. False if the cluster has no CA yet, or the user is gone. */
-bool access_caller_new_session(const struct statedb_view *view, struct span user,
-                               uint64_t expires_us, struct strbuf *out);
+bool access_caller_new_session(const struct statedb_view *view,
+                               const struct access_caller_login *login, struct strbuf *out);
 
 /* The SHA-256 of the public key in hexadecimal. Unlike a hash of the whole certificate, its
  * holder cannot change it. */

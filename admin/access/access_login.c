@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "admin/access/access_caller.h"
+#include "admin/access/factor_check.h"
 #include "admin/core/admin_hooks.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
@@ -27,7 +28,9 @@ static const uint64_t login_lifetime_max_us =
 
 struct login_call {
     struct admin_hooks_login check;
+    struct factor_check factor;
     struct rpc_call *call;
+    const char *code; /* of the second factor */
 };
 
 static void login_answer(struct rpc_call *call, const char *user, enum rpc_role role,
@@ -53,18 +56,12 @@ static void login_report(const struct admin_hooks_login *check, const char *user
                               .mechanism = check->is_sso ? "one-time" : "password"});
 }
 
-static void login_admit(struct admin_hooks_login *check, struct rpc_call *call,
-                        const char *user)
+/* Fails the call unless the accepted credentials give the user a role now. */
+static bool login_is_allowed(const struct admin_hooks_login *check, struct rpc_call *call,
+                             const char *user)
 {
     const struct statedb_view *view = replica_view(services_context_of(call)->replica);
     const enum rpc_role role = directory_user_role(view, span_text(user));
-    CLEANUP(strbuf_wipe) struct strbuf token = {0};
-    struct cluster_settings settings;
-    cluster_settings_get(&settings, view);
-    if (check->is_sso) { /* for the audit trail: the request names no user */
-        (void)snprintf(call->caller.name, sizeof(call->caller.name), "%s", user);
-        utf8_repair(call->caller.name);
-    }
     if (check->credentials_index &&
         grant_stamp_now(view, span_text(user)).credentials_index != check->credentials_index) {
         login_report(check, user, LOGIN_REASON_WRONG_PASSWORD);
@@ -79,23 +76,65 @@ static void login_admit(struct admin_hooks_login *check, struct rpc_call *call,
         rpc_call_fail(
             call, RPC_STATUS_PERMISSION_DENIED, "log in by single sign-on",
             "a password works only for an admin's local recovery login, if that is on");
-    } else if (!access_caller_new_session(
-                   view, span_text(user),
-                   wallclock_us() + settings.admin_session_lifetime_ms * 1000, &token)) {
+    } else {
+        return true;
+    }
+    return false;
+}
+
+static void login_admit(struct factor_check *factor, enum login_reason reason)
+{
+    const struct admin_hooks_login *check =
+        &CONTAINER_OF(factor, struct login_call, factor)->check;
+    struct rpc_call *call = factor->call;
+    const char *user = factor->user;
+    const struct statedb_view *view = replica_view(services_context_of(call)->replica);
+    CLEANUP(strbuf_wipe) struct strbuf token = {0};
+    struct cluster_settings settings;
+    cluster_settings_get(&settings, view);
+    const struct access_caller_login session = {
+        .user = span_text(user),
+        .expires_us = wallclock_us() + settings.admin_session_lifetime_ms * 1000,
+        .is_sso = check->is_sso,
+        .factor_index = factor->factor_index};
+    if (reason) {
+        /* The console asks for the code after this answer, so that is no failed login. */
+        if (reason != LOGIN_REASON_CODE_MISSING)
+            login_report(check, user, reason);
+        factor_check_fail(factor, reason);
+    } else if (!login_is_allowed(check, call, user)) { /* again: using the code took time */
+        return;
+    } else if (!access_caller_new_session(view, &session, &token)) {
         login_report(check, user, LOGIN_REASON_UNAVAILABLE);
         rpc_call_fail(call, RPC_STATUS_UNAVAILABLE, "try again in a moment",
                       "the cluster has no CA yet");
     } else {
         login_report(check, user, LOGIN_REASON_NONE);
-        login_answer(call, user, role, strbuf_span(&token));
+        login_answer(call, user, directory_user_role(view, span_text(user)),
+                     strbuf_span(&token));
+    }
+}
+
+static void login_accepted(struct login_call *login, const char *user)
+{
+    struct rpc_call *call = login->call;
+    login->factor = (struct factor_check){
+        .call = call, .user = rpc_call_text(call, user), .done = login_admit};
+    if (login->check.is_sso) { /* for the audit trail: the request names no user */
+        (void)snprintf(call->caller.name, sizeof(call->caller.name), "%s", user);
+        utf8_repair(call->caller.name);
+        login_admit(&login->factor, LOGIN_REASON_NONE);
+    } else if (login_is_allowed(&login->check, call, user)) {
+        factor_check_begin(&login->factor, login->code);
     }
 }
 
 static void login_checked(struct admin_hooks_login *check, unsigned status, const char *text)
 {
-    struct rpc_call *call = CONTAINER_OF(check, struct login_call, check)->call;
+    struct login_call *login = CONTAINER_OF(check, struct login_call, check);
+    struct rpc_call *call = login->call;
     if (status == 200)
-        login_admit(check, call, text);
+        login_accepted(login, text);
     else if (status == 401)
         rpc_call_fail(call, RPC_STATUS_UNAUTHENTICATED, NULL, "%s", text);
     else
@@ -111,6 +150,7 @@ static void login_begin(struct rpc_call *call, const Admin__LoginRequest *reques
     if (!services_context_has_directory(call))
         return;
     login->call = call;
+    login->code = request->code;
     const bool is_sso = request->sso_token[0];
     login->check =
         (struct admin_hooks_login){.user = is_sso ? request->sso_secret : request->user,

@@ -5,8 +5,10 @@
 #include "base/util/mem.h"
 #include "base/util/utf8.h"
 #include "cluster/services/config/cluster_settings.h"
+#include "presenced/admin/v1/access.pb-c.h"
 #include "presenced/admin/v1/admin.pb-c.h"
 #include "presenced/admin/v1/message.pb-c.h"
+#include "presenced/admin/v1/second_factor.pb-c.h"
 #include "proto/rpc/object/object_kind.h"
 #include "proto/rpc/rpc_json.h"
 #include "proto/rpc/rpc_json_input.h"
@@ -30,9 +32,13 @@ static bool audit_request_is_secret(const ProtobufCMessageDescriptor *type,
 {
     static const char *const words[] = {"password",   "secret", "token",
                                         "passphrase", "key",    "candidate"};
+    const bool has_codes = type == &admin__login_request__descriptor ||
+                           type == &admin__enable_second_factor_request__descriptor;
     const struct object_kind *kind = object_kind_by_type(type);
     const struct object_field *rules =
         kind ? object_kind_field(kind, span_text(field->name)) : NULL;
+    if (has_codes && strstr(field->name, "code"))
+        return true;
     if (rules)
         return rules->flags & (OBJECT_SECRET | OBJECT_PASSWORD);
     if (type == &admin__set_setting_request__descriptor && strcmp(field->name, "value") == 0)

@@ -70,8 +70,10 @@ static bool audit_is_within_rate(struct audit_trail *t, const char *operation)
 
 bool audit_trail_covers(const struct rpc_method *method)
 {
-    return strstr(method->path, "AuthService/Log") || method->role > RPC_ROLE_AUDITOR ||
-           method->role == RPC_ROLE_SENDER || method->reads_messages;
+    return strstr(method->path, "AuthService/Log") ||
+           strstr(method->path, "SecondFactorService/Enable") ||
+           method->role > RPC_ROLE_AUDITOR || method->role == RPC_ROLE_SENDER ||
+           method->reads_messages;
 }
 
 static bool audit_is_wanted(const struct rpc_method *method, const struct rpc_caller *caller,

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "admin/cli/access/cli_access.h"
+#include "admin/cli/access/cli_totp.h"
 #include "admin/cli/auth/cli_ldap.h"
 #include "admin/cli/auth/cli_oauth.h"
 #include "admin/cli/auth/cli_sso.h"
@@ -88,12 +89,13 @@ static struct cli_verb_table verbs_collect(struct arena *arena)
         cli_dns_verbs,        cli_check_verbs,         cli_room_verbs,
         cli_message_verbs,    cli_bulk_verbs,          cli_ldap_verbs,
         cli_oauth_verbs,      cli_peer_verbs,          cli_sip_verbs,
-        cli_telephony_verbs,  cli_access_verbs,        cli_config_verbs,
-        cli_completion_verbs, cli_sso_verbs,           cli_federation_verbs,
-        cli_push_verbs,       cli_calendar_verbs,      cli_ils_verbs,
-        cli_pws_verbs,        cli_restored_verbs,      cli_schedule_verbs,
-        cli_diag_verbs,       cli_setup_verbs,         cli_compliance_verbs,
-        cli_clock_verbs,      cli_authority_verbs,     cli_recommend_verbs};
+        cli_telephony_verbs,  cli_access_verbs,        cli_totp_verbs,
+        cli_config_verbs,     cli_completion_verbs,    cli_sso_verbs,
+        cli_federation_verbs, cli_push_verbs,          cli_calendar_verbs,
+        cli_ils_verbs,        cli_pws_verbs,           cli_restored_verbs,
+        cli_schedule_verbs,   cli_diag_verbs,          cli_setup_verbs,
+        cli_compliance_verbs, cli_clock_verbs,         cli_authority_verbs,
+        cli_recommend_verbs};
     const size_t table_count = COUNT_OF(tables);
     size_t max = 0, count = 0;
 

@@ -98,7 +98,7 @@ def licences(modules: pathlib.Path, names: list[str]) -> bytes:
 
 def console_files(modules: pathlib.Path) -> dict[str, bytes]:
     files = bundle(modules, CONSOLE, "console=main.tsx")
-    files["licenses.txt"] = licences(modules, ["papaparse", "preact", "uplot"])
+    files["licenses.txt"] = licences(modules, ["papaparse", "preact", "uplot", "uqr"])
     return files
 
 

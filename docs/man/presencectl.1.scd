@@ -486,6 +486,9 @@ and *update*.
 *admincert revoke* _FILE_
 	Revoke an administrator certificate of any CA.
 
+*totp list*, *totp reset* _USER_, *totp remove* _USER_
+	List the users with a role and their second factors, print a new second factor for a user, or remove it.
+
 *audit* [_TEXT_] [--caller _TEXT_] [--method _TEXT_] [--refused] [--since _TIME_] [--until _TIME_] [--format _FORMAT_]
 	Search the audit trail, newest first, or export it as jsonl or csv. _TIME_ is a duration before now, a date, or a date and a time.
 

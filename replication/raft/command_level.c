@@ -116,6 +116,7 @@ static const struct command_level_rule level_rules[] = {
     {STORE__COMMAND__BODY_REMOVAL_CHANGE, &store__command__descriptor, "removal_change", 4},
     {STORE__COMMAND__BODY_ARCHIVE_PURGE, &store__command__descriptor, "archive_purge", 4},
     {STORE__COMMAND__BODY__NOT_SET, &store__object_row__descriptor, "hidden_us", 4},
+    {STORE__COMMAND__BODY_USER_UPDATE, &store__user_update__descriptor, "second_factor", 5},
     {STORE__COMMAND__BODY_UPLOAD_GRANT, &store__upload_grant__descriptor, "keep_days", 3},
     {STORE__COMMAND__BODY_MESSAGE_PUT, &store__spooled__descriptor, "from_account", 3},
     {STORE__COMMAND__BODY_MESSAGE_PUT, &store__spooled__descriptor, "to_account", 3},

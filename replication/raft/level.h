@@ -92,7 +92,8 @@ enum {
     LEVEL_GENERATIONS = 5,        /* the log has an identity */
     LEVEL_ROOM_MAKERS = 5,        /* a room forgets its creator when that user is removed */
     LEVEL_SPOOLED_RECIPIENTS = 5, /* a spooled message names the sessions that confirmed it */
-    LEVEL_JOB_JOURNAL = 5,        /* a bulk job notes its changes, and can be undone */
-    LEVEL_COMPLETE_EVENTS = 5,    /* of sessions' IDs, and of all changes of a room */
+    LEVEL_SECOND_FACTOR = 5,
+    LEVEL_JOB_JOURNAL = 5,     /* a bulk job notes its changes, and can be undone */
+    LEVEL_COMPLETE_EVENTS = 5, /* of sessions' IDs, and of all changes of a room */
     LEVEL_WEBHOOK_STATUS = 5,
 };

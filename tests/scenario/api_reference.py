@@ -98,6 +98,7 @@ UNREACHED = {
     "PushApp_Create": "key is not a service account's",
     "Pws_Logout": "no such session",
     "Restore_BeginIsolated": "does not match the backup's manifest",
+    "SecondFactor_Enable": "only a user who has logged in",
 }
 FOR_A_NEW_NODE = ("Begin", "ContinueRestore", "RestoreUpload", "Node_Join", "Cluster_Initialize")
 started = contextlib.ExitStack()

@@ -141,7 +141,8 @@ def setup_of_a_running_node_changes_only_a_cluster_without_users():
         new.ctl("user", "add", "alice", "--password-stdin", stdin="an interrupted run")
         expect("log in as alice" in setup("alice", "fifteen-letters").stdout)
         expect(role("alice") == "admin", role("alice"))
-        new.ctl("setting", "set", "password.length_min", "--default")
+        for rule in ("password.length_min", "password.reject_common"):
+            new.ctl("setting", "set", rule, "--default")
         expect("nothing was changed" in setup("alice", "fifteen-letters").stdout)
         expect("nothing was changed" in setup("bob", "fifteen-letters").stdout)
         new.ctl("user", "add", "bob", "--password-stdin", stdin="short")

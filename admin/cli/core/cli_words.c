@@ -141,6 +141,7 @@ const struct cli_words_noun cli_words_nouns[] = {
     {NULL, "Access"},
     {"apitoken", "Tokens for the admin API"},
     {"admincert", "Administrators' client certificates"},
+    {"totp", "Administrators' second factors"},
     {"ca", "The cluster's own certificate authorities"},
     {"appuser", "Application users for AXL and the Presence Web Service"},
     {"audit", "Who has changed what"},

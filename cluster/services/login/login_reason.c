@@ -44,6 +44,17 @@ static const struct login_reason_row reasons[LOGIN_REASON_COUNT] = {
                                   "Use single sign-on, or connect from inside the network."},
     [LOGIN_REASON_NO_ROLE] = {"no-role", "the account lacks the role",
                               "Have an administrator give it the role."},
+    [LOGIN_REASON_NO_SECOND_FACTOR] =
+        {"no-second-factor", "the account lacks the required second factor",
+         "Have an administrator run presencectl totp reset USER."},
+    [LOGIN_REASON_CODE_MISSING] =
+        {"code-missing", "a code is required",
+         "Enter the code of the authenticator app, or a recovery code."},
+    [LOGIN_REASON_CODE_WRONG] =
+        {"wrong-code", "wrong code",
+         "Enter the code that the app shows now, and check the device's clock."},
+    [LOGIN_REASON_CODE_USED] = {"code-used", "the code has been used before",
+                                "Wait for the app's next code, or take another recovery code."},
     [LOGIN_REASON_SSO_REFUSED] =
         {"sso-refused", "single sign-on failed",
          "Have an operator read the cause in the log and test the identity provider."},

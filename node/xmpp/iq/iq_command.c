@@ -10,6 +10,7 @@
 #include "base/util/container_of.h"
 #include "base/util/mem.h"
 #include "base/util/utf8.h"
+#include "cluster/services/directory/directory_factor.h"
 #include "cluster/services/directory/directory_user.h"
 #include "cluster/services/sso/sso_site.h"
 #include "node/im/core/im.h"
@@ -215,7 +216,8 @@ enum rpc_role iq_command_role(const struct xmpp_iq *iq)
     const struct statedb_view *view = xmpp_iq_view(iq);
     const enum rpc_role role = directory_user_role(view, iq->requester);
     return role == RPC_ROLE_UNSET || iq->xmpp->is_sso ||
-                   sso_site_allows_admin_password(view, iq->requester)
+                   (sso_site_allows_admin_password(view, iq->requester) &&
+                    !directory_factor_is_needed(view, iq->requester))
                ? role
                : RPC_ROLE_UNSET;
 }

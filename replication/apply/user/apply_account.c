@@ -2,6 +2,7 @@
 #include "replication/apply/user/apply_account.h"
 
 #include "base/util/cleanup.h"
+#include "proto/auth/totp.h"
 #include "replication/apply/apply.h"
 #include "replication/apply/apply_event.h"
 #include "replication/apply/peer/apply_homes.h"
@@ -63,18 +64,77 @@ void apply_account_person(struct apply *a, struct span user, const Store__Person
 
 /* ---- Accounts --------------------------------------------------------------------------- */
 
+static bool account_factor_is_valid(const Store__SecondFactorChange *c)
+{
+    switch (c->kind) {
+    case STORE__SECOND_FACTOR_CHANGE__KIND__SET:
+    case STORE__SECOND_FACTOR_CHANGE__KIND__REPLACE:
+        return c->secret.len == TOTP_SECRET_SIZE;
+    case STORE__SECOND_FACTOR_CHANGE__KIND__USE_RECOVERY_CODE:
+        return c->number < TOTP_RECOVERY_COUNT;
+    default:
+        return c->kind == STORE__SECOND_FACTOR_CHANGE__KIND__REMOVE ||
+               c->kind == STORE__SECOND_FACTOR_CHANGE__KIND__USE_CODE;
+    }
+}
+
+/* Marks a code as used. Returns false if it was used before. */
+static bool account_factor_use(Store__SecondFactor *factor, const Store__SecondFactorChange *c)
+{
+    if (c->kind == STORE__SECOND_FACTOR_CHANGE__KIND__USE_CODE) {
+        if (c->number <= factor->last_step)
+            return false;
+        factor->last_step = c->number;
+        return true;
+    }
+    if (factor->used_recovery_codes >> c->number & 1U)
+        return false;
+    factor->used_recovery_codes |= 1U << c->number;
+    return true;
+}
+
+static void account_change_factor(struct apply *a, struct span user, Store__UserRow *row,
+                                  const Store__SecondFactorChange *c)
+{
+    Store__SecondFactor *factor = row->second_factor;
+    const bool is_use = c->kind >= STORE__SECOND_FACTOR_CHANGE__KIND__USE_CODE;
+
+    if ((c->kind >= STORE__SECOND_FACTOR_CHANGE__KIND__REPLACE &&
+         c->factor_index != (factor ? factor->index : 0)) ||
+        (is_use && (!factor || !account_factor_use(factor, c)))) {
+        apply_refuse(a, REFUSAL_CONFLICT);
+        return;
+    }
+    if (c->kind == STORE__SECOND_FACTOR_CHANGE__KIND__REMOVE) {
+        row->second_factor = NULL;
+    } else if (!is_use) {
+        factor = row->second_factor = arena_zeroed(a->arena, sizeof(*factor));
+        store__second_factor__init(factor);
+        factor->secret = c->secret;
+        factor->index = a->index;
+        factor->enabled_us = a->stamp_us;
+        factor->last_step = c->number;
+    }
+    apply_user_put(a, user, row);
+}
+
 void apply_account_user(struct apply *a, const Store__UserUpdate *c)
 {
     const struct span user = span_text(c->user);
 
     if (!apply_is_bare(user) || (c->person && !apply_account_is_person(c->person)) ||
-        (c->role && strlen(c->role->role) > NOTE_ROLE_MAX)) {
+        (c->role && strlen(c->role->role) > NOTE_ROLE_MAX) ||
+        (c->second_factor && !account_factor_is_valid(c->second_factor))) {
         apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED);
         return;
     }
     Store__UserRow *row = apply_user(a, user);
     if (!row) {
         apply_outcome(a, STORE__RESULT__OUTCOME__NOT_FOUND);
+        return;
+    }
+    if (c->second_factor) {
+        account_change_factor(a, user, row, c->second_factor);
         return;
     }
     if (c->role && !c->role->role[0] && row->is_team_role) {

@@ -126,6 +126,8 @@ export class Problem extends Error {
     readonly status: number,
     detail: string,
     readonly hint = "",
+    /** The gRPC status, such as "NOT_FOUND". */
+    readonly code = "",
   ) {
     super(detail);
   }
@@ -148,9 +150,15 @@ export async function request(path: string, init?: RequestInit): Promise<Respons
   const problem = (await response.json().catch(() => ({}))) as {
     detail?: string;
     hint?: string;
+    code?: string;
   };
   if (response.status === 401) session.expired();
-  throw new Problem(response.status, problem.detail ?? `HTTP ${response.status}`, problem.hint);
+  throw new Problem(
+    response.status,
+    problem.detail ?? `HTTP ${response.status}`,
+    problem.hint,
+    problem.code,
+  );
 }
 
 export async function loadApi(): Promise<void> {

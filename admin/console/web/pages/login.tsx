@@ -8,6 +8,8 @@ import { ProblemNotice } from "../ui/widgets";
 
 const VERIFIER = "ssoVerifier";
 
+const focus = (input: HTMLInputElement | null) => input?.focus();
+
 function logIn(fields: LoginRequestInput): Promise<Response> {
   return request("/v1/auth:login", {
     method: "POST",
@@ -54,13 +56,18 @@ export function Login({
     problem: refusal,
   });
   const [isRecovery, setRecovery] = useState(location.hash === "#recovery");
+  const [needsCode, setNeedsCode] = useState(false);
   const options = useQuery("AuthService_GetOptions", { host: location.hostname }, []).data;
   const submit = (event: SubmitEvent) => {
     event.preventDefault();
     setState({ isBusy: true });
     logIn(Object.fromEntries(new FormData(event.target as HTMLFormElement)))
       .then(async (response) => done((await response.json()) as Identity))
-      .catch((problem: Problem) => setState({ problem }));
+      .catch((problem: Problem) => {
+        const isAsked = problem.code === "FAILED_PRECONDITION" && !needsCode;
+        if (isAsked) setNeedsCode(true);
+        setState(isAsked ? {} : { problem });
+      });
   };
   if (options?.ssoUrl && !(isRecovery && options.recoveryLogin)) {
     return (
@@ -96,6 +103,12 @@ export function Login({
           {t("Password")}
           <input name="password" type="password" autocomplete="current-password" required />
         </label>
+        {needsCode && (
+          <label>
+            {t("Code of your authenticator app, or a recovery code")}
+            <input name="code" autocomplete="one-time-code" ref={focus} required />
+          </label>
+        )}
         <ProblemNotice problem={state.problem} />
         <button type="submit" class="primary" disabled={state.isBusy}>
           {t("Log in")}

@@ -27,6 +27,7 @@ import { Overview } from "./overview";
 import { Federation, Peers } from "./peers";
 import { Applications } from "./pws";
 import { RoomPage, Rooms } from "./rooms";
+import { SecondFactors } from "./second_factor";
 import { Sessions } from "./sessions";
 import { Settings } from "./settings";
 import { SingleSignOn } from "./sso";
@@ -60,13 +61,16 @@ function entry(title: string, ...pages: Page[][]) {
   return { title, pages: pages.flat() };
 }
 
+function page(
+  path: string,
+  title: string,
+  View: Page["View"],
+  needs: OperationId | StreamId = "EventService_Watch",
+): Page[] {
+  return may(needs) ? [{ path, title, View }] : [];
+}
+
 function fullMenu(cluster: string): Group[] {
-  const page = (
-    path: string,
-    title: string,
-    View: Page["View"],
-    needs: OperationId | StreamId = "EventService_Watch",
-  ) => (may(needs) ? [{ path, title, View }] : []);
   const on = (wanted: string, ...pages: Page[][]) => (cluster === wanted ? pages.flat() : []);
   // The kinds that no other page shows. Settings gets those that no entry before it names.
   const unplaced = new Map(
@@ -188,6 +192,7 @@ function fullMenu(cluster: string): Group[] {
         entry(
           t("Access"),
           page("access", t("Tokens and certificates"), Access, "ApiTokenService_List"),
+          page("second-factor", t("Second factor"), SecondFactors),
           page("sso", t("Single sign-on"), SingleSignOn),
           objects("edge"),
         ),

@@ -140,12 +140,66 @@ static void announcements(void **state)
     store_close(&s);
 }
 
+static void a_code_is_used_once(void **state)
+{
+    enum { SET, REMOVE, REPLACE, CODE, RECOVERY, REFUSED = STORE__RESULT__OUTCOME__REFUSED };
+    static const struct {
+        const char *name;
+        unsigned kind, number;
+        bool is_stale; /* it names the factor before the present one */
+        int outcome;
+    } rows[] = {
+        {"a code without a factor", CODE, 5, false, REFUSED},
+        {"the first factor, confirmed by a code", REPLACE, 5, false, DONE},
+        {"that code again", CODE, 5, false, REFUSED},
+        {"a later code", CODE, 7, false, DONE},
+        {"an earlier code", CODE, 6, false, REFUSED},
+        {"a recovery code", RECOVERY, 9, false, DONE},
+        {"that recovery code again", RECOVERY, 9, false, REFUSED},
+        {"another recovery code", RECOVERY, 0, false, DONE},
+        {"no such recovery code", RECOVERY, 10, false, MALFORMED},
+        {"a replacement that has missed the factor", REPLACE, 8, true, REFUSED},
+        {"a reset", SET, 0, true, DONE},
+        {"a code of the former factor", CODE, 8, true, REFUSED},
+        {"the recovery codes are new", RECOVERY, 9, false, DONE},
+        {"an unknown kind", RECOVERY + 1, 0, false, MALFORMED},
+        {"a removal", REMOVE, 0, false, DONE},
+        {"a code after it", CODE, 9, true, REFUSED},
+    };
+    uint8_t secret[20] = {1};
+    uint64_t present = 0, former = 0;
+    struct store s;
+    (void)state;
+    store_open(&s);
+    store_populate(&s);
+    (void)store_upgrade(&s);
+    for (size_t i = 0; i < COUNT_OF(rows); i++) {
+        Store__SecondFactorChange change = STORE__SECOND_FACTOR_CHANGE__INIT;
+        Store__UserUpdate body = STORE__USER_UPDATE__INIT;
+        change.kind = rows[i].kind;
+        change.number = rows[i].number;
+        change.factor_index = rows[i].is_stale ? former : present;
+        change.secret = (ProtobufCBinaryData){sizeof(secret), secret};
+        body.user = UNCONST(STORE_ALICE);
+        body.second_factor = &change;
+        if ((int)store_apply(&s, STORE_COMMAND(USER_UPDATE, user_update, &body)).outcome !=
+            rows[i].outcome)
+            fail_msg("%s", rows[i].name);
+        if (rows[i].outcome == DONE && rows[i].kind <= REPLACE) {
+            former = present;
+            present = rows[i].kind == REMOVE ? 0 : s.index;
+        }
+    }
+    store_close(&s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_word_index_finds_users),
         cmocka_unit_test(a_profile_update_keeps_the_admin_role),
         cmocka_unit_test(announcements),
+        cmocka_unit_test(a_code_is_used_once),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
