@@ -103,6 +103,16 @@ static int restored_passwords(struct restored_list *list, const struct restored_
     return rc;
 }
 
+static int restored_accounts(struct restored_list *list, const struct restored_kind *kind)
+{
+    (void)kind;
+    int rc = 0;
+    READ_EACH (read_users, it, list->view, SPAN_NONE, SIZE_MAX, &rc)
+        if (!it.row->is_disabled)
+            restored_add(list, SPAN(""));
+    return rc;
+}
+
 static int restored_peers(struct restored_list *list, const struct restored_kind *kind)
 {
     const struct read_peer_list all = read_peer_all(list->view, list->arena);
@@ -135,6 +145,10 @@ static const struct restored_kind restored_kinds[] = {
      "presencectl admincert revoke FILE", .find = restored_admin_ca},
     {"admin_role", "users with an admin role", "presencectl user role USER none",
      .find = restored_roles},
+    {"account", "enabled accounts, also of users who have left since",
+     "presencectl user disable USER", .find = restored_accounts},
+    {"room_affiliation", "members of rooms, without later bans",
+     "presencectl room affiliate ROOM USER outcast", .find = restored_uncounted},
     {"password", "local passwords", "presencectl user passwd USER", .find = restored_passwords},
     {"sip_password", "SIP passwords", "presencectl user update USER --sip-password-stdin",
      .find = restored_uncounted},

@@ -128,6 +128,8 @@ static void partial_answer(struct services_task *task)
     if (p->subject.warning)
         answer.warning = p->subject.warning;
     answer.is_recreated = p->subject.is_recreated;
+    answer.access = UNCONST(p->subject.access.sentences);
+    answer.n_access = p->subject.access.count;
     answer.present = x->present;
     answer.withdrawn = x->withdrawn;
     answer.ownerless = x->ownerless;

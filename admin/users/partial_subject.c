@@ -132,6 +132,8 @@ bool partial_subject_find(struct partial_subject *s, struct statedb *backup,
                                  "the backup has no %s %.200s", s->is_room ? "room" : "user",
                                  s->name);
     row->removed_us = s->backup_us;
+    if (row->user) /* the backup cannot know why the user has left since */
+        row->user->is_disabled = true;
     struct span now = span_text(row->periods[0]->address);
     rc = backup_rows_follow(x, row->periods[0]->after + 1, &s->arena, &now);
     if (rc < 0)
@@ -203,6 +205,9 @@ bool partial_subject_advance(struct partial_subject *s, struct rpc_call *call,
     if (!deletion_restore_outcome(s->saved.row->subject->kind, s->address, result, &error))
         return subject_fail(s, call, &error);
     s->is_recreated = s->is_stored;
+    if (s->is_recreated)
+        s->access =
+            partial_access_list(services_context_view(call), s->address, &s->saved, &s->arena);
     s->is_missing = !s->is_stored;
     s->is_stored = s->stored_count == s->saved.count;
     s->saved.row->id = result->number;

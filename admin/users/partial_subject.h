@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The user or the room of a partial restore. If it is gone, it is read from the backup as a
- * removal (removal_save.h), which is stored and then undone like any other. */
+ * removal (removal_save.h), which is stored and then undone like any other. A user returns
+ * disabled. */
 #pragma once
 
 #include "admin/users/deletion_restore.h"
+#include "admin/users/partial_access.h"
 #include "proto/rpc/rpc_call.h"
 #include "replication/apply/removal/removal_save.h"
 #include "replication/snapshot/backup_extract.h"
@@ -20,6 +22,7 @@ struct partial_subject {
     char *address; /* that it has or gets here */
     char *warning; /* what a user loses with the former name, or NULL */
     bool is_missing, is_recreated;
+    struct partial_access access; /* once it is recreated */
     struct removal saved;
     size_t stored_count; /* of its parts */
     bool is_stored;

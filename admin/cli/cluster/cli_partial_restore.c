@@ -158,6 +158,8 @@ static void partial_print(const struct partial_run *r)
         cli_output_line("%s %s", s->address,
                         s->is_recreated ? "is back, as of the backup"
                                         : "exists, and keeps its present settings");
+    for (size_t i = 0; i < s->n_access; i++)
+        cli_output_line("  %s", s->access[i]);
     cli_output_line("%" PRIu64 " messages and %" PRIu64 " compliance records restored, %" PRIu64
                     " already present, %" PRIu64 " erased or retracted",
                     s->messages, s->records, s->present, s->withdrawn);
