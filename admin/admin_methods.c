@@ -2,6 +2,7 @@
 #include "admin/admin_methods.h"
 
 #include "admin/access/access_credential.h"
+#include "admin/access/access_leaver.h"
 #include "admin/access/access_login.h"
 #include "admin/access/audit_syslog.h"
 #include "admin/access/audit_trail.h"
@@ -116,6 +117,7 @@ static const struct services_module *const modules[] = {
     &audit_trail_module,
     &check_values_module,
     &access_credential_module,
+    &access_leaver_module,
     &credential_copy_module,
     &access_login_module,
     &factor_api_module,

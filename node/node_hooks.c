@@ -20,6 +20,7 @@
 #include "node/thread/loop_call.h"
 #include "node/worker_set.h"
 #include "node/xmpp/migration_import.h"
+#include "proto/auth/jwt/jwt_token.h"
 #include "replication/replica.h"
 
 static uint64_t node_session_count(uint64_t *ret_clients, void *arg)
@@ -146,6 +147,9 @@ static void node_login_checked(const struct auth_result *result, void *arg)
 {
     struct admin_hooks_login *login = arg;
     login->credentials_index = result->credentials_index;
+    if (result->claims)
+        login->sso = grant_login_of(result->claims->login.session,
+                                    result->claims->login.subject, result->claims->login_ms);
     login->checked(login, auth_service_http_status(result->verdict),
                    result->verdict == AUTH_ACCEPTED ? result->user : result->reason);
 }

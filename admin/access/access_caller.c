@@ -22,11 +22,13 @@
 #include "cluster/services/directory/directory_factor.h"
 #include "cluster/services/directory/directory_user.h"
 #include "cluster/services/grant/grant.h"
+#include "cluster/services/grant/grant_credential.h"
 #include "cluster/services/login/login_event.h"
 #include "cluster/services/object/object_store.h"
 #include "presenced/admin/v1/access.pb-c.h"
 #include "proto/http/http_params.h"
 #include "proto/rpc/object/kinds_access.h"
+#include "replication/raft/level.h"
 #include "replication/read/read.h"
 #include "replication/read/read_node.h"
 #include "replication/replica.h"
@@ -92,6 +94,24 @@ access_caller_credential(const struct services_context *services,
                : access_caller_read(replica_view(services->replica), kind, id, arena);
 }
 
+/* Notes an accepted credential, or refuses it because its owner has left. */
+static void access_caller_check_owner(const struct services_context *services,
+                                      const Admin__AdminCredential *known,
+                                      const char *mechanism, struct arena *arena,
+                                      struct rpc_caller *caller)
+{
+    (void)snprintf(caller->credential, sizeof(caller->credential), "%s", known->name);
+    if (services->node->role == NODE_CONFIG_WITNESS)
+        return;
+    const struct statedb_view *view = replica_view(services->replica);
+    if (!grant_credential_owner(view, known, arena).has_left ||
+        !grant_credential_ends_with_owner(view))
+        return;
+    access_caller_refuse(caller, "the user who made this credential is disabled or removed",
+                         "");
+    access_caller_report(caller, mechanism, LOGIN_REASON_TOKEN_REVOKED);
+}
+
 /* ---- Certificates ----------------------------------------------------------------------- */
 
 char *access_caller_key_id(const X509 *certificate, struct arena *arena)
@@ -152,6 +172,9 @@ static void access_caller_certificate(const struct services_context *services,
         why = known->role[0] ? "it has expired" : "it is revoked";
     else if (!why && role <= RPC_ROLE_ANYONE)
         why = "its subject has no role as OU (viewer, auditor, helpdesk, operator or admin)";
+    caller->credential[0] = '\0';
+    if (!why && known)
+        access_caller_check_owner(services, known, "certificate", arena, caller);
     if (!why)
         return;
     access_caller_refuse(caller, refused, why);
@@ -182,10 +205,12 @@ static void access_caller_token(const struct services_context *services, struct 
     if (known->expires_us <= wallclock_us()) {
         access_caller_refuse(caller, "the API token has expired", "");
         access_caller_report(caller, "token", LOGIN_REASON_TOKEN_EXPIRED);
+    } else {
+        access_caller_check_owner(services, known, "token", arena, caller);
     }
 }
 
-/* ---- Sessions: MAC, nonce, expiry "." user in base64 ------------------------------------- */
+/* ---- Sessions: MAC, nonce, expiry "." user in base64 ["." session "." subject] ----------- */
 
 /* Computes a session token's MAC. It covers the version of the user's password, so a password
  * change ends the session. So does a change of the second factor that the login has used. */
@@ -224,6 +249,8 @@ bool access_caller_new_session(const struct statedb_view *view,
         claims.data[claims.size - 1] = ACCESS_SSO_MARK[0];
     strbuf_printf(&claims, "%" PRIu64 ".", login->expires_us);
     base64_encode(&claims, login->user);
+    if (login->sso.subject[0] && read_node_has_level(view, LEVEL_LOGIN_RULES))
+        strbuf_printf(&claims, ".%s.%s", login->sso.session, login->sso.subject);
     if (!access_caller_sign(view, login->user, login->factor_index, strbuf_span(&claims),
                             digits))
         return false;
@@ -236,9 +263,13 @@ bool access_caller_new_session(const struct statedb_view *view,
  * only random, so its time is estimated. */
 static bool access_caller_is_granted(const struct statedb_view *view, struct span user,
                                      struct span nonce, uint64_t expires_us,
-                                     struct arena *arena)
+                                     struct span provider_ids, struct arena *arena)
 {
-    struct grant grant = {.kind = GRANT_CONSOLE, .user = user};
+    const size_t dot = span_index(provider_ids, '.');
+    struct grant grant = {.kind = GRANT_CONSOLE,
+                          .user = user,
+                          .logins = {arena_text(arena, span_first(provider_ids, dot)),
+                                     arena_text(arena, span_from(provider_ids, dot + 1))}};
     if (span_has_prefix(nonce, SPAN("t"))) {
         const struct span digits = span_first(span_from(nonce, 1), ACCESS_LOGIN_SIZE);
         grant.stamp.login_ms = strtoull(arena_text(arena, digits), NULL, 16);
@@ -272,15 +303,18 @@ static void access_caller_session(const struct statedb_view *view, struct span t
     const struct span nonce = span_first(claims, ACCESS_CALLER_ID_SIZE);
     const struct span rest = span_from(claims, nonce.size);
     const size_t dot = span_index(rest, '.');
+    const struct span tail = span_from(rest, dot + 1);
+    const size_t user_size = span_index(tail, '.');
     char digits[ACCESS_MAC_SIZE];
     uint64_t expires_us = 0, factor_index = 0;
     if (decimal_u64(span_first(rest, dot), &expires_us) < 0 ||
-        base64_decode(&user, span_from(rest, dot + 1)) < 0 || user.size == 0 ||
+        base64_decode(&user, span_first(tail, user_size)) < 0 || user.size == 0 ||
         !access_caller_factor(view, strbuf_span(&user), nonce, &factor_index) ||
         !access_caller_sign(view, strbuf_span(&user), factor_index, claims, digits) ||
         CRYPTO_memcmp(digits, token.ptr, sizeof(digits)) != 0 || expires_us <= wallclock_us() ||
         access_caller_read(view, &kinds_access_logout, nonce, arena) ||
-        !access_caller_is_granted(view, strbuf_span(&user), nonce, expires_us, arena)) {
+        !access_caller_is_granted(view, strbuf_span(&user), nonce, expires_us,
+                                  span_from(tail, user_size + 1), arena)) {
         access_caller_refuse(caller, "the session has ended: log in again", "");
         return;
     }
@@ -314,7 +348,7 @@ void access_caller_identify(const struct services_context *services, struct acce
     const bool is_bearer = header.scheme == HTTP_PARAMS_BEARER;
     const struct span token = is_bearer ? header.secret : access_caller_cookie(request);
     access_caller_accept(caller, RPC_ROLE_ANYONE, "anonymous", "");
-    caller->refusal[0] = caller->session[0] = '\0';
+    caller->refusal[0] = caller->session[0] = caller->credential[0] = '\0';
     if (span_has_prefix(token, SPAN(ACCESS_SESSION_PREFIX)))
         access_caller_session(replica_view(services->replica),
                               span_from(token, sizeof(ACCESS_SESSION_PREFIX) - 1), &arena,

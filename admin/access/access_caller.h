@@ -15,6 +15,7 @@
 #include <sys/socket.h>
 
 #include "admin/access/access_trust.h"
+#include "cluster/services/grant/grant.h"
 #include "proto/rpc/rpc_call.h"
 
 struct services_context;
@@ -42,6 +43,7 @@ struct access_caller_login {
     uint64_t expires_us;
     uint64_t factor_index; /* of the second factor that was checked; 0: none */
     bool is_sso;
+    struct grant_login sso; /* a logout at the provider ends the session */
 };
 
 /* Appends a session token. False if the cluster has no CA yet, or the user is gone. */

@@ -14,11 +14,13 @@
 #include "cluster/pki/cluster_ca.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/core/services_propose.h"
+#include "cluster/services/grant/grant_credential.h"
 #include "cluster/services/object/object_batch.h"
 #include "cluster/services/object/object_rpc.h"
 #include "cluster/services/object/object_store.h"
 #include "presenced/admin/v1/access.rpc.h"
 #include "proto/rpc/object/kinds_access.h"
+#include "replication/read/read_identity.h"
 #include "replication/read/read_node.h"
 
 enum {
@@ -30,6 +32,27 @@ enum {
 };
 
 typedef Admin__AdminCredential admin_credential;
+
+/* The caller if that is a user, or else the owner of the caller's own credential. */
+static void credential_set_owner(struct rpc_call *call, admin_credential *c)
+{
+    const struct statedb_view *view = services_context_view(call);
+    const struct span id = span_text(call->caller.credential);
+    const admin_credential *parent = NULL;
+    if (id.size > 0 &&
+        object_store_read(view,
+                          id.size == ACCESS_CALLER_ID_SIZE ? &kinds_access_token
+                                                           : &kinds_access_certificate,
+                          id, &call->arena, &parent) == 1) {
+        const struct grant_credential_owner owner =
+            grant_credential_owner(view, parent, &call->arena);
+        c->owner = owner.address;
+        c->owner_id = owner.id;
+    } else if (call->caller.session[0] && read_identity(view, span_text(call->caller.name),
+                                                        &call->arena, &c->owner_id) == 1) {
+        c->owner = call->caller.name;
+    }
+}
 
 static admin_credential *credential_new(struct rpc_call *call, char *holder, char *role)
 {
@@ -57,8 +80,11 @@ static admin_credential *credential_begin(struct rpc_call *call, char *holder, c
     }
     const bool is_token = call->method->data == &kinds_access_token;
     if (is_plain && (is_token ? rpc_table_token_role_parse
-                              : rpc_table_role_parse)(span_text(role)) > RPC_ROLE_ANYONE)
-        return credential_new(call, holder, role);
+                              : rpc_table_role_parse)(span_text(role)) > RPC_ROLE_ANYONE) {
+        admin_credential *c = credential_new(call, holder, role);
+        credential_set_owner(call, c);
+        return c;
+    }
     rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL, "%s",
                   is_plain ? "the role must be viewer, auditor, helpdesk, operator or admin; a "
                              "token may also be a sender, or have the role presence"
@@ -70,6 +96,7 @@ static void credential_changed(struct rpc_call *call, const Store__Result *resul
 {
     admin_credential *answer = call->user;
     answer->secret_hash.len = 0;
+    answer->owner_id = UNCONST("");
     if (result->outcome == STORE__RESULT__OUTCOME__DONE)
         rpc_call_finish(call, &answer->base);
     else
@@ -195,6 +222,7 @@ static void credential_delete(struct rpc_call *call, const Admin__ObjectRequest 
 
 struct credential_page {
     struct arena *arena;
+    const struct statedb_view *view;
     Admin__AdminCredentialList list;
     size_t max;
 };
@@ -210,6 +238,7 @@ static bool credential_page_add(struct credential_page *page, const admin_creden
     c->holder = arena_text(page->arena, span_text(from->holder));
     c->role = arena_text(page->arena, span_text(from->role));
     c->created_by = arena_text(page->arena, span_text(from->created_by));
+    c->owner = grant_credential_owner(page->view, from, page->arena).address;
     c->created_us = from->created_us;
     c->expires_us = from->expires_us;
     page->list.credentials[page->list.n_credentials++] = c;
@@ -224,6 +253,7 @@ static void credential_list(struct rpc_call *call, const Admin__ListObjectsReque
                                    .max = MIN(requested, CREDENTIAL_PAGE_MAX)};
     if (!services_context_has_directory(call))
         return;
+    page.view = services_context_view(call);
     page.list.credentials = arena_zeroed(&call->arena, page.max * sizeof(void *));
     int rc = 0;
     OBJECT_LOOP (admin_credential, credential,

@@ -96,6 +96,7 @@ static void login_admit(struct factor_check *factor, enum login_reason reason)
         .user = span_text(user),
         .expires_us = wallclock_us() + settings.admin_session_lifetime_ms * 1000,
         .is_sso = check->is_sso,
+        .sso = check->sso,
         .factor_index = factor->factor_index};
     if (reason) {
         /* The console asks for the code after this answer, so that is no failed login. */

@@ -16,6 +16,7 @@
 #include "base/event/mailbox.h"
 #include "base/util/span.h"
 #include "base/util/strbuf.h"
+#include "cluster/services/grant/grant.h"
 #include "presenced/store/v1/store.pb-c.h"
 
 struct admin_migration;
@@ -157,6 +158,7 @@ struct admin_hooks_login {
     bool is_sso; /* user and password hold the PKCE verifier and the code of an SSO login */
     struct sockaddr_storage peer;
     uint64_t credentials_index; /* set for checked(): of the credentials that were accepted */
+    struct grant_login sso;     /* likewise: the login at the identity provider, if any */
     /* Called once, on the admin loop. With status 200, text is the user's address; with 401,
      * 429 or 503, the error message. */
     void (*checked)(struct admin_hooks_login *login, unsigned status, const char *text);

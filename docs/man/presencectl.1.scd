@@ -446,7 +446,7 @@ and *update*.
 *idp test* _NAME_ [--no-wait]
 	Print a URL that logs in at an identity provider, and wait for the result.
 
-*sso metadata* [--renew], *sso redirect-uris*
+*sso metadata* [--renew], *sso redirect-uris*, *sso logout-uris*
 	Print what to register at a SAML or an OpenID Connect provider.
 
 *pws sessions*|*endpoints*|*subscriptions* [_NAME_], *pws logout* _APPLICATION_ [_USER_]

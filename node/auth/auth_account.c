@@ -3,6 +3,7 @@
 
 #include "cluster/services/directory/directory_appuser.h"
 #include "cluster/services/directory/directory_user.h"
+#include "cluster/services/grant/grant.h"
 #include "cluster/services/login/login_event.h"
 #include "cluster/services/oauth/oauth_sharing.h"
 #include "proto/auth/verifier_record.h"
@@ -25,17 +26,17 @@ static int account_of_user(const struct statedb_view *view, const Admin__EndUser
     const int rc = read_user(view, span_text(user->address), &row);
     if (rc <= 0)
         return rc;
-    *ret_account =
-        (struct auth_account){.name = user->address,
-                              .id = user->uuid,
-                              .directory_uri = user->directory_uri,
-                              .directory = {user->name, user->ldap_directory, user->ldap_id},
-                              .credentials_index = row->credentials_index,
-                              .blocker = login_reason_of_entry(user),
-                              .is_disabled = row->is_disabled,
-                              .is_im_enabled = user->home_cluster && user->im_enabled,
-                              .uses_ldap = user->ldap_directory[0] &&
-                                           ldap_auth_is_enabled(view, user->ldap_directory)};
+    *ret_account = (struct auth_account){
+        .name = user->address,
+        .id = user->uuid,
+        .directory_uri = user->directory_uri,
+        .directory = {user->name, user->ldap_directory, user->ldap_id},
+        .credentials_index = row->credentials_index,
+        .blocker = login_reason_of_entry(user),
+        .is_disabled = grant_is_disabled(view, span_text(user->address), row),
+        .is_im_enabled = user->home_cluster && user->im_enabled,
+        .uses_ldap =
+            user->ldap_directory[0] && ldap_auth_is_enabled(view, user->ldap_directory)};
     for (size_t i = 0; !ret_account->uses_ldap && i < row->n_verifiers; i++)
         account_add_verifier(ret_account, row->verifiers[i]);
     return 1;

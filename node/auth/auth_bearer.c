@@ -6,6 +6,7 @@
 
 #include "base/event/loop.h"
 #include "cluster/services/oauth/oauth_keys.h"
+#include "cluster/services/oauth/oauth_scope.h"
 #include "cluster/services/telephony/telephony_sync.h"
 #include "cluster/services/telephony/telephony_token.h"
 #include "node/auth/auth_state.h"
@@ -135,6 +136,10 @@ static void bearer_verify(struct wheel_timer *timer, void *arg)
     if (verdict == AUTH_ACCEPTED && !bearer_matches_name(check)) {
         auth_service_finish(check, AUTH_REFUSED, LOGIN_REASON_TOKEN_INVALID,
                             "The token belongs to another user");
+    } else if (verdict == AUTH_ACCEPTED &&
+               !oauth_scope_allows(check->token.claims.limit, check->request.protocol)) {
+        auth_service_finish(check, AUTH_REFUSED, LOGIN_REASON_NOT_ALLOWED,
+                            "The token's scope does not include this interface");
     } else if (verdict == AUTH_ACCEPTED && is_one_time) {
         check->is_pinned = true;
         single_use_spend(check->service->single_use, check->token.claims.id, bearer_spent,

@@ -10,6 +10,7 @@
 #include "base/util/mem.h"
 #include "cluster/services/grant/grant_revocation.h"
 #include "cluster/services/oauth/oauth_keys.h"
+#include "cluster/services/oauth/oauth_rule.h"
 #include "cluster/services/oauth/oauth_sharing.h"
 #include "cluster/services/object/object_store.h"
 #include "cluster/services/telephony/telephony_token.h"
@@ -168,6 +169,7 @@ static int token_check_grant(const struct token_check *check)
         /* iat is rounded down, so without iat_ms the login may give the later time. */
         .issued_ms = claims->issued_ms ? claims->issued_ms : claims->issued_s * 1000,
         .ids = {claims->id, claims->parent_id, claims->origin_id},
+        .logins = {claims->login.session, claims->login.subject},
         .client = claims->client_id,
         .issuer = claims->source_cluster,
         .is_local_client = token_is_local_oauth(check)};
@@ -236,6 +238,24 @@ static int token_check_holder(const struct token_check *check)
     return rc == 1 ? GRANT_REVOKED : rc < 0 ? rc : GRANT_VALID;
 }
 
+/* A session key or one-time password that comes from no OAuth token is not the rule's concern.
+ */
+static enum auth_verdict token_check_login(struct token_check *check)
+{
+    const struct jwt_claims *claims = &check->token->claims;
+    if (!token_is_oauth(check->type) && check->type != JWT_TOKEN_CODE && !claims->source_key[0])
+        return token_verdict(check, AUTH_ACCEPTED, LOGIN_REASON_NONE, "");
+    const struct login_rule rule = oauth_rule_read(check->view, check->arena);
+    const enum login_rule_result result =
+        login_rule_check(&rule, &claims->login, monoclock_wall_us() / 1000000);
+    const char *text = login_rule_text(result);
+    if (result == LOGIN_RULE_MET)
+        return token_verdict(check, AUTH_ACCEPTED, LOGIN_REASON_NONE, text);
+    return result == LOGIN_RULE_TOO_OLD
+               ? token_verdict(check, AUTH_EXPIRED, LOGIN_REASON_TOKEN_EXPIRED, text)
+               : token_verdict(check, AUTH_REFUSED, LOGIN_REASON_NOT_ALLOWED, text);
+}
+
 static enum auth_verdict token_check_subject(struct token_check *check)
 {
     check->store_rc = token_find_subject(check);
@@ -256,7 +276,7 @@ static enum auth_verdict token_check_subject(struct token_check *check)
     if (state != GRANT_VALID || !token_has_origin(check))
         return token_verdict(check, AUTH_REFUSED, LOGIN_REASON_TOKEN_REVOKED,
                              "The token has been revoked");
-    return token_verdict(check, AUTH_ACCEPTED, LOGIN_REASON_NONE, "");
+    return token_check_login(check);
 }
 
 enum auth_verdict auth_token_verify(struct auth_keyring *keyring, enum jwt_token_type type,
@@ -337,6 +357,7 @@ struct jwt_claims auth_token_derive_claims(const struct auth_account *account,
     claims.origin_id = parent->parent_id;
     claims.login_ms = parent->login_ms;
     claims.login = parent->login;
+    claims.limit = parent->limit;
     claims.client_id = parent->client_id;
     claims.source_key = parent->source_key;
     claims.source_cluster = parent->source_cluster;

@@ -4,9 +4,11 @@
 #include "base/event/loop.h"
 #include "base/util/container_of.h"
 #include "base/util/mem.h"
+#include "cluster/services/oauth/oauth_rule.h"
 #include "cluster/services/telephony/telephony_token.h"
 #include "node/auth/auth_penalty.h"
 #include "node/auth/auth_state.h"
+#include "replication/replica.h"
 
 struct uds_request {
     struct telephony_token_request request;
@@ -71,6 +73,13 @@ static void uds_ask(struct wheel_timer *timer, void *arg)
 
     if (!check->request.hides_home && auth_service_refer_home(check, check->request.name))
         return;
+    const struct login_rule rule =
+        oauth_rule_read(replica_view(s->shared->replica), &check->arena);
+    if (login_rule_is_set(&rule)) {
+        auth_service_finish(check, AUTH_REFUSED, LOGIN_REASON_NOT_ALLOWED,
+                            "The token does not show how the user logged in");
+        return;
+    }
     if (!check->has_account || !uds_is_token(check->request.secret)) {
         uds_refuse(check,
                    check->has_account ? LOGIN_REASON_TOKEN_INVALID : LOGIN_REASON_UNKNOWN_USER,

@@ -29,7 +29,7 @@ struct credentials_context {
     struct hashmap checks; /* number -> struct credentials_check that is not answered yet */
     uint64_t number;
     const struct login_event *refusal; /* credentials_refusal() */
-    bool is_sso;                       /* credentials_is_sso() */
+    const struct jwt_claims *claims;   /* credentials_claims() */
 };
 
 /* One request of a SASL exchange; owned by the loop until answered or cancelled. */
@@ -263,16 +263,15 @@ static void check_authenticated(const struct auth_result *result, void *arg)
     struct credentials_context *context = check->context;
     check->auth = NULL;
     context->refusal = result->event.reason ? &result->event : NULL;
-    context->is_sso = result->verdict == AUTH_ACCEPTED && result->claims &&
-                      span_text(result->claims->provider).size > 0;
+    context->claims = result->claims;
     check_deliver(check, next);
     context->refusal = NULL;
-    context->is_sso = false;
+    context->claims = NULL;
 }
 
-bool credentials_is_sso(const struct credentials_context *context)
+const struct jwt_claims *credentials_claims(const struct credentials_context *context)
 {
-    return context->is_sso;
+    return context->claims;
 }
 
 const struct login_event *credentials_refusal(const struct credentials_context *context)

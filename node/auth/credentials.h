@@ -19,6 +19,7 @@ struct credentials;
 struct credentials_check;
 struct credentials_context;
 struct auth_penalty;
+struct jwt_claims;
 struct ldap_auth;
 struct loop;
 struct pool;
@@ -64,8 +65,8 @@ typedef void (*credentials_answered_fn)(enum sasl_exchange_action next, void *ar
 /* During that callback: why a password or token was refused. NULL for any other answer. */
 const struct login_event *credentials_refusal(const struct credentials_context *context);
 
-/* During that callback: whether a token was accepted that comes from a single sign-on login. */
-bool credentials_is_sso(const struct credentials_context *context);
+/* During that callback: the claims of the token that was accepted, or NULL. */
+const struct jwt_claims *credentials_claims(const struct credentials_context *context);
 
 /* Serves the NEED_... action that the exchange has just returned, asynchronously and after at
  * least delay_ms (auth_penalty.h). x is borrowed until the answer or a cancel. */

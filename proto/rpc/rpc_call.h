@@ -28,6 +28,7 @@ struct rpc_caller {
     char address[48];              /* its IP address; "" if it has none */
     char refusal[160];             /* why its credentials give no role, or "" */
     char session[24];              /* set by the host: its login session, or "" */
+    char credential[72];           /* likewise: its API token's or certificate's ID, or "" */
     uint64_t node_id;              /* the calling cluster node, or 0 */
     void *line;                    /* set by the host: the call's connection */
     /* Set by the host, or NULL: checks the request's credentials again, and updates `role`. */

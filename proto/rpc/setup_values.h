@@ -68,6 +68,13 @@ static const struct setup_value setup_values_secure_rows[] = {
      "true",
      "security.destinations",
      "an administrator can have a stored secret sent to a new server"},
+    /* The [API tokens and
+     * certificates](../operate/administration.md#when-an-administrator-leaves) that a user has
+     * made end when the user is disabled or removed */
+    {.setting = "admin.end_leaver_credentials",
+     "true",
+     "security.leavers",
+     "the API tokens and certificates that a leaver has made stay valid"},
     /* [Rate limit for API tokens that send
      * messages](../operate/messages.md#from-a-monitoring-system) */
     {.setting = "messages.sender_per_minute",

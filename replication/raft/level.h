@@ -90,6 +90,7 @@ enum {
 
     LEVEL_COPY_CONTENT = 5,       /* a message is a copy only if its content is the same */
     LEVEL_GENERATIONS = 5,        /* the log has an identity */
+    LEVEL_LOGIN_RULES = 5,        /* tokens show their login, and are limited to scopes */
     LEVEL_ROOM_MAKERS = 5,        /* a room forgets its creator when that user is removed */
     LEVEL_SPOOLED_RECIPIENTS = 5, /* a spooled message names the sessions that confirmed it */
     LEVEL_SECOND_FACTOR = 5,

@@ -23,7 +23,8 @@ from wire import signed_in
 
 NOTES = {"passwords.length", "passwords.admin_length", "passwords.name", "security.directory",
          "security.destinations", "security.synced_fields", "security.vcard", "security.sip",
-         "security.refresh", "security.senders", "passwords.common", "security.homes"}
+         "security.refresh", "security.senders", "passwords.common", "security.homes",
+         "security.leavers"}
 BEHIND_NAT = "im1.cloud.example.com"
 to_close = contextlib.ExitStack()
 

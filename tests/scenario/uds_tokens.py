@@ -109,6 +109,20 @@ def token_of(user):
 
 
 @case
+def a_required_login_refuses_them_and_check_says_so():
+    node, token = site()[0], token_of("erin")
+    key = epas.login(node, "erin", token)
+    node.ctl("setting", "set", "oauth.login_age_max", "8h")
+    try:
+        expect(attempt("erin", token) == "not-authorized")
+        expect("oauth.login_age_max" in str(epas.fault_of(epas.system_config, node, key)))
+        report = node.ctl("check", "sso", may_fail=True)
+        expect(report.returncode and "cluster t1" in report.stdout, report.stdout)
+    finally:
+        node.ctl("setting", "set", "oauth.login_age_max", "0s")
+
+
+@case
 def only_the_home_cluster_gets_the_token():
     node, _, other = site()
     entry = ctl_json(node, "telephony", "show", "t1")

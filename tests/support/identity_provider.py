@@ -144,9 +144,10 @@ class SamlProvider:
         )
 
     def assertion(self, login, user, attribute="uid", **changes):
-        """Unsigned. start and end are seconds from now."""
+        """Unsigned. start, end and auth are seconds from now."""
         v = {"issuer": self.ENTITY, "audience": login.audience, "recipient": login.callback,
-             "request": login.id, "start": -5, "end": 300, **changes}
+             "request": login.id, "start": -5, "end": 300, "auth": 0,
+             "context": f"{SAML}:ac:classes:Password", **changes}
         return f"""<a:Assertion xmlns:a="{SAML}:assertion" ID="_{secrets.token_hex(16)}"
  Version="2.0" IssueInstant="{instant(0)}"><a:Issuer>{v["issuer"]}</a:Issuer><a:Subject>
 <a:NameID Format="{SAML}:nameid-format:transient">_transient</a:NameID>
@@ -155,8 +156,8 @@ class SamlProvider:
 </a:SubjectConfirmation></a:Subject>
 <a:Conditions NotBefore="{instant(v["start"])}" NotOnOrAfter="{instant(v["end"])}">
 <a:AudienceRestriction><a:Audience>{v["audience"]}</a:Audience></a:AudienceRestriction>
-</a:Conditions><a:AuthnStatement AuthnInstant="{instant(0)}"><a:AuthnContext>
-<a:AuthnContextClassRef>{SAML}:ac:classes:Password</a:AuthnContextClassRef></a:AuthnContext>
+</a:Conditions><a:AuthnStatement AuthnInstant="{instant(v["auth"])}"><a:AuthnContext>
+<a:AuthnContextClassRef>{v["context"]}</a:AuthnContextClassRef></a:AuthnContext>
 </a:AuthnStatement><a:AttributeStatement><a:Attribute Name="{attribute}">
 <a:AttributeValue>{user}</a:AttributeValue></a:Attribute></a:AttributeStatement></a:Assertion>"""
 
@@ -173,19 +174,23 @@ class SamlProvider:
 class Login:
     """A browser that a node has sent to the provider; by default for an OAuth client."""
 
-    def __init__(self, node, url=None, session=None):
+    def __init__(self, node, url=None, session=None, **parameters):
         self.node = node
         self.session = session or tokens.trust(requests.Session(), node)
-        query, self.verifier = tokens.authorization_request(state="a&b")
+        query, self.verifier = tokens.authorization_request(state="a&b", **parameters)
         url = url or tokens.url(node, tokens.AUTHORIZE)
         answer = self.session.get(
             url, params=None if "?" in url else query, allow_redirects=False, timeout=60
         )
-        self.request = tokens.redirected(answer)
+        self.follow(answer)
+
+    def follow(self, answer):
+        """Reads a redirect to the provider."""
+        self.location, self.request = answer.headers.get("location"), tokens.redirected(answer)
         self.cookie = "; ".join(f"{c.name}={c.value}" for c in self.session.cookies)
         if "SAMLRequest" in self.request:
             xml = zlib.decompress(base64.b64decode(self.request["SAMLRequest"]), -15)
-            root = etree.fromstring(xml)
+            self.xml = root = etree.fromstring(xml)
             self.id, self.audience = root.get("ID"), root[0].text
             self.callback = root.get("AssertionConsumerServiceURL")
         else:
@@ -205,6 +210,9 @@ class Login:
 
     def redeem(self, answer, token_url=None):
         """The access token for the code in the redirect to the OAuth client."""
+        return self.tokens(answer, token_url)["access_token"]
+
+    def tokens(self, answer, token_url=None):
         result = tokens.redirected(answer)
         expect(result["state"] == "a&b", result)
         form = {"grant_type": "authorization_code", "code": result["code"],
@@ -214,7 +222,7 @@ class Login:
             token_url or tokens.url(self.node, tokens.TOKEN), data=form, timeout=60
         )
         expect(issued.status_code == 200, issued.text)
-        return issued.json()["access_token"]
+        return issued.json()
 
 
 def expect_refusal(node, answer, words, status=403):
@@ -287,6 +295,14 @@ class OidcProvider:
         claims = {"iss": self.issuer, "aud": self.CLIENT, "sub": "42", "nonce": login.id,
                   "iat": int(time.time()), "exp": int(time.time()) + 300, **changes}
         token = jwt.JWT({"alg": algorithm, "kid": self.key["kid"]}, claims)
+        token.make_signed_token(key or self.key)
+        return token.serialize()
+
+    def logout_token(self, key=None, **changes):
+        claims = {"iss": self.issuer, "aud": self.CLIENT, "iat": int(time.time()),
+                  "jti": secrets.token_hex(8),
+                  "events": {"http://schemas.openid.net/event/backchannel-logout": {}}, **changes}
+        token = jwt.JWT({"alg": "ES256", "kid": self.key["kid"], "typ": "logout+jwt"}, claims)
         token.make_signed_token(key or self.key)
         return token.serialize()
 

@@ -24,8 +24,12 @@ static int sso_run_export(struct cli_command *command)
         return exit_code;
     if (is_saml)
         (void)puts(answer->metadata);
-    for (size_t i = 0; !is_saml && i < answer->n_redirect_uris; i++)
-        (void)puts(answer->redirect_uris[i]);
+    else if (strcmp(command->verb->word, "logout-uris") == 0)
+        for (size_t i = 0; i < answer->n_logout_uris; i++)
+            (void)puts(answer->logout_uris[i]);
+    else
+        for (size_t i = 0; i < answer->n_redirect_uris; i++)
+            (void)puts(answer->redirect_uris[i]);
     return exit_code;
 }
 
@@ -86,6 +90,8 @@ static const struct cli_verb sso_verbs[] = {
     {"sso", "metadata", "[--renew [--yes]]", "Print this cluster's SAML metadata.",
      CLI_OPTION_YES, .run = sso_run_export, .flags = sso_metadata_flags},
     {"sso", "redirect-uris", "", "Print the redirect URIs for an OpenID Connect provider.",
+     .run = sso_run_export},
+    {"sso", "logout-uris", "", "Print the URIs for that provider's back-channel logout.",
      .run = sso_run_export},
 };
 

@@ -340,6 +340,15 @@ static const struct settings_key keys[] = {
     SETTINGS_DURATION(struct cluster_settings, oauth_refresh_token_lifetime_ms,
                       "oauth.refresh_token_lifetime", "60d", "1s", "90d",
                       "How long a refresh token is valid."),
+    SETTINGS_TEXT(struct cluster_settings, oauth_required_acr, "oauth.required_acr", "",
+                  "A token must show one of these `acr` values or SAML authentication context "
+                  "classes, separated by spaces; empty: none is required."),
+    SETTINGS_TEXT(struct cluster_settings, oauth_required_amr, "oauth.required_amr", "",
+                  "A token must show one of these authentication methods (`amr`), separated by "
+                  "spaces; empty: none is required."),
+    SETTINGS_DURATION(struct cluster_settings, oauth_login_age_max_ms, "oauth.login_age_max",
+                      "0s", "0s", "90d",
+                      "How long after the user's login its tokens are accepted; 0s: no limit."),
     SETTINGS_DURATION(struct cluster_settings, soap_session_lifetime_ms,
                       "soap.session_lifetime", "1d", "1s", "30d",
                       "How long the session key of a SOAP login is valid."),
@@ -418,6 +427,10 @@ static const struct settings_key keys[] = {
                   "admin.new_destination_needs_secret", "false",
                   "Whether a change or test that sends a stored secret to a new server is "
                   "refused unless it gives the secret again; otherwise it gets a warning."),
+    SETTINGS_BOOL(struct cluster_settings, ends_leaver_credentials,
+                  "admin.end_leaver_credentials", "false",
+                  "Whether the API tokens and administrator certificates that a user has made "
+                  "end when the user is disabled or removed."),
     SETTINGS_DURATION(struct cluster_settings, audit_retention_ms, "audit.retention", "90d",
                       "1h", "3653d", "How long new audit records are kept."),
     SETTINGS_DURATION(struct cluster_settings, sip_phone_source_timeout_ms,

@@ -125,7 +125,7 @@ struct cluster_settings {
     uint32_t temporary_max;
     uint64_t temporary_lifetime_ms;
     uint64_t admin_session_lifetime_ms, audit_retention_ms;
-    bool new_destination_needs_secret;
+    bool new_destination_needs_secret, ends_leaver_credentials;
     uint32_t block_max;        /* blocked JIDs per user */
     uint32_t inbox_max;        /* waiting messages per user */
     uint64_t spool_size_max;   /* bytes per node */
@@ -188,6 +188,9 @@ struct cluster_settings {
     uint64_t turn_credential_lifetime_ms;
     bool has_calls, calls_relay_only;
     uint64_t oauth_access_token_lifetime_ms, oauth_refresh_token_lifetime_ms;
+    char oauth_required_acr[CLUSTER_SETTINGS_URL_SIZE];
+    char oauth_required_amr[CLUSTER_SETTINGS_URL_SIZE];
+    uint64_t oauth_login_age_max_ms; /* 0: no limit */
     uint64_t soap_session_lifetime_ms, soap_relogin_lower_limit_ms, soap_relogin_upper_limit_ms;
     char pws_callback_networks[CLUSTER_SETTINGS_NETWORKS_SIZE];
     char pws_callback_ca_file[CLUSTER_SETTINGS_URL_SIZE];

@@ -17,6 +17,9 @@ static const struct setting_level setting_levels[] = {
     {"deletion.grace_days", LEVEL_GRACE, "0"},
     {"failover.hand_over_vote", LEVEL_PAIR, "false"},
     {"federation.with_peers", LEVEL_PEER_FEATURES, "false"},
+    {"oauth.required_acr", LEVEL_LOGIN_RULES, ""},
+    {"oauth.required_amr", LEVEL_LOGIN_RULES, ""},
+    {"oauth.login_age_max", LEVEL_LOGIN_RULES, "0s"},
 };
 
 const struct setting_level *setting_level_at(size_t n)

@@ -8,6 +8,8 @@
 #include "cluster/services/core/password_hash.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/directory/directory_home.h"
+#include "cluster/services/directory/directory_user_rpc.h"
+#include "cluster/services/grant/grant_credential.h"
 #include "cluster/services/grant/grant_revocation.h"
 #include "proto/rpc/object/kinds_telephony.h"
 #include "replication/read/read.h"
@@ -92,6 +94,9 @@ void directory_grant_stage(struct object_edit *edit)
         return;
     const bool is_renamed = strcmp(former->address, user->address) != 0;
     if (user->disabled && !former->disabled) {
+        const char *made = grant_credential_warning(edit->view, former->address, edit->arena);
+        if (made[0] && !edit->warning)
+            edit->warning = made;
         grant_revocation_stage_tokens(edit->batch, user, "");
     } else if (is_renamed && object_store_version(edit->view, &kinds_telephony_cluster) != 0) {
         grant_revocation_stage_user(edit->batch, GRANT_TOKEN, user->address, "");
@@ -105,4 +110,18 @@ void directory_grant_stage(struct object_edit *edit)
     if (!is_renamed && former->sip_digests[0] &&
         strcmp(former->sip_digests, user->sip_digests) != 0)
         grant_revocation_stage_user(edit->batch, GRANT_SIP, user->address, "");
+}
+
+char *directory_grant_warning(struct arena *arena, const char *user, bool was_last_admin,
+                              const char *made)
+{
+    CLEANUP(strbuf_done) struct strbuf warning = {0};
+
+    if (was_last_admin)
+        strbuf_printf(&warning,
+                      "%s was the last user with the role admin" DIRECTORY_USER_RPC_NO_ADMIN,
+                      user);
+    if (made && made[0])
+        strbuf_printf(&warning, "%s%s", warning.size ? "; " : "", made);
+    return arena_text(arena, strbuf_span(&warning));
 }

@@ -33,3 +33,8 @@ void directory_grant_stage_password(const struct statedb_view *view, struct obje
 
 /* Adds the revocations after the user's own operation. */
 void directory_grant_stage(struct object_edit *edit);
+
+/* The warning after a change of a user; may be "". made: grant_credential_warning(), or NULL.
+ */
+char *directory_grant_warning(struct arena *arena, const char *user, bool was_last_admin,
+                              const char *made);

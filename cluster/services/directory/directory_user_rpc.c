@@ -20,6 +20,7 @@
 #include "cluster/services/directory/directory_team_rpc.h"
 #include "cluster/services/directory/directory_user.h"
 #include "cluster/services/directory/user_purge.h"
+#include "cluster/services/grant/grant_credential.h"
 #include "cluster/services/grant/grant_revocation.h"
 #include "cluster/services/object/object_edit.h"
 #include "cluster/services/object/object_rpc.h"
@@ -179,6 +180,7 @@ static const char *user_to_create(struct rpc_call *call, const char *text)
 }
 
 struct user_change {
+    const char *made; /* grant_credential_warning(), if the user is being disabled */
     Store__UserPut__Mode mode;
     const char *name;
     const Admin__EndUser *entry; /* whose password is replaced, or NULL */
@@ -237,18 +239,6 @@ bool directory_user_rpc_lacks_admin(const struct statedb_view *view)
     return rc >= 0;
 }
 
-/* The warning after a change of an admin that has left none; otherwise empty. */
-static char *user_last_admin_warning(struct rpc_call *call, const char *name, bool was_admin)
-{
-    CLEANUP(strbuf_done) struct strbuf warning = {0};
-
-    if (was_admin && directory_user_rpc_lacks_admin(services_context_view(call)))
-        strbuf_printf(&warning,
-                      "%s was the last user with the role admin" DIRECTORY_USER_RPC_NO_ADMIN,
-                      name);
-    return arena_text(&call->arena, strbuf_span(&warning));
-}
-
 /* Answers with the user's stored state. */
 static void user_answer(struct rpc_call *call, const struct user_change *change)
 {
@@ -256,7 +246,10 @@ static void user_answer(struct rpc_call *call, const struct user_change *change)
 
     if (!user)
         return;
-    user->warning = user_last_admin_warning(call, user->user, change->was_admin);
+    user->warning = directory_grant_warning(
+        &call->arena, user->user,
+        change->was_admin && directory_user_rpc_lacks_admin(services_context_view(call)),
+        change->made);
     if (!user->warning[0])
         user->warning = directory_account_warning(call, user->user);
     rpc_call_finish(call, &user->base);
@@ -380,12 +373,14 @@ static void directory_user_rpc_set_password(struct rpc_call *call,
 /* ---- SetDisabled and SetRole ------------------------------------------------------------ */
 
 /* Proposes a change to an existing account, and answers with the account. */
-static void user_propose(struct rpc_call *call, const char *name, const Store__Command *command)
+static void user_propose(struct rpc_call *call, const char *name, bool is_leaving,
+                         const Store__Command *command)
 {
     struct user_change *change = arena_zeroed(&call->arena, sizeof(*change));
     change->name = name;
-    change->was_admin =
-        directory_user_role(services_context_view(call), span_text(name)) == RPC_ROLE_ADMIN;
+    const struct statedb_view *view = services_context_view(call);
+    change->was_admin = directory_user_role(view, span_text(name)) == RPC_ROLE_ADMIN;
+    change->made = is_leaving ? grant_credential_warning(view, name, &call->arena) : NULL;
     call->user = change;
     services_propose(call, command, user_changed);
 }
@@ -411,7 +406,7 @@ static bool user_keep_disabled(struct rpc_call *call, const char *name)
                                .role = call->caller.role};
     if (!object_edit_stage(&edit))
         return false;
-    user_propose(call, name, object_batch_command(&batch));
+    user_propose(call, name, true, object_batch_command(&batch));
     return true;
 }
 
@@ -424,7 +419,7 @@ static void user_set_disabled(struct rpc_call *call, const Store__Result *result
     body.mode = STORE__USER_PUT__MODE__REPLACE;
     body.user = call->user;
     body.is_disabled = request->is_disabled;
-    user_propose(call, body.user, STORE_COMMAND(USER_PUT, user_put, &body));
+    user_propose(call, body.user, body.is_disabled, STORE_COMMAND(USER_PUT, user_put, &body));
 }
 
 static void directory_user_rpc_switch(struct rpc_call *call,
@@ -468,7 +463,7 @@ static void directory_user_rpc_set_role(struct rpc_call *call,
     body.user = UNCONST(name);
     body.role = &user_role;
     services_propose_expect(call, STORE__PRECONDITION__KIND__USER, name, request->version);
-    user_propose(call, name, STORE_COMMAND(USER_UPDATE, user_update, &body));
+    user_propose(call, name, false, STORE_COMMAND(USER_UPDATE, user_update, &body));
 }
 
 /* ---- Remove --------------------------------------------------------------------------- */
@@ -476,6 +471,7 @@ static void directory_user_rpc_set_role(struct rpc_call *call,
 struct user_removal {
     const char *name;
     Admin__EndUser *entry; /* NULL: the user was removed earlier */
+    const char *made;      /* grant_credential_warning() */
     uint32_t sessions, grace_days;
     bool is_erased, was_admin;
     const ProtobufCMessage *reply;
@@ -496,7 +492,10 @@ static void user_removal_finish(struct rpc_call *call, const Store__Result *resu
     answer.user = UNCONST(removal->name);
     answer.grace_days = removal->grace_days;
     answer.is_erased = removal->is_erased;
-    answer.warning = user_last_admin_warning(call, removal->name, removal->was_admin);
+    answer.warning = directory_grant_warning(
+        &call->arena, removal->name,
+        removal->was_admin && directory_user_rpc_lacks_admin(services_context_view(call)),
+        removal->made);
     rpc_call_finish(call, removal->reply ? removal->reply : &answer.base);
 }
 
@@ -553,6 +552,7 @@ static void user_remove(struct rpc_call *call, const char *user, bool erases, ui
     struct user_removal *removal = arena_zeroed(&call->arena, sizeof(*removal));
     removal->name = name;
     removal->reply = reply;
+    removal->made = grant_credential_warning(view, name, &call->arena);
     removal->was_admin = directory_user_role(view, span_text(name)) == RPC_ROLE_ADMIN;
     (void)directory_user_by_address(view, span_text(name), &call->arena, &removal->entry);
     Store__UserRemove body = directory_user_rpc_removal(view, name, erases);

@@ -1,9 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/services/grant/grant.h"
 
+#include <stdio.h>
+
 #include "base/sys/monoclock.h"
+#include "base/util/cleanup.h"
 #include "cluster/services/grant/grant_revocation.h"
 #include "replication/read/read.h"
+#include "replication/read/read_peer.h"
 
 struct grant_stamp grant_stamp_now(const struct statedb_view *view, struct span user)
 {
@@ -14,11 +18,30 @@ struct grant_stamp grant_stamp_now(const struct statedb_view *view, struct span 
     return stamp;
 }
 
+struct grant_login grant_login_of(const char *session, const char *subject, uint64_t login_ms)
+{
+    struct grant_login login = {.login_ms = login_ms};
+    (void)snprintf(login.session, sizeof(login.session), "%s", session ? session : "");
+    (void)snprintf(login.subject, sizeof(login.subject), "%s", subject ? subject : "");
+    return login;
+}
+
+bool grant_is_disabled(const struct statedb_view *view, struct span user,
+                       const Store__UserRow *account)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    if (account->is_disabled || !account->is_im_disabled)
+        return account->is_disabled;
+    const uint64_t home = read_peer_home(view, user);
+    const Peering__DirectoryEntry *entry =
+        home ? read_peer_entry(view, home, PEERING__DIRECTORY_ENTRY__KIND__USER, user, &arena)
+             : NULL;
+    return entry && entry->is_hidden;
+}
+
 static enum grant_state grant_compare(const struct grant *grant, const Store__UserRow *account)
 {
     const uint64_t index = grant->stamp.credentials_index;
-    if (account->is_disabled)
-        return GRANT_DISABLED;
     if (index)
         return index == account->credentials_index ? GRANT_VALID : GRANT_OUTDATED;
     return grant->issued_ms && grant->issued_ms < account->created_us / 1000 ? GRANT_OUTDATED
@@ -32,6 +55,8 @@ int grant_check(const struct statedb_view *view, const struct grant *grant)
         const int found = read_user(view, grant->user, &account);
         if (found != 1)
             return found < 0 ? found : GRANT_NO_ACCOUNT;
+        if (grant_is_disabled(view, grant->user, account))
+            return GRANT_DISABLED;
         const enum grant_state state = grant_compare(grant, account);
         if (state != GRANT_VALID)
             return (int)state;

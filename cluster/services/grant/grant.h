@@ -19,6 +19,7 @@
 #include "base/util/span.h"
 
 struct statedb_view;
+struct Store__UserRow;
 
 /* The resource of a SIP binding's session is this and the binding's ID. */
 #define GRANT_SIP_RESOURCE_PREFIX "sip-"
@@ -35,6 +36,13 @@ struct grant_stamp {
     uint64_t login_ms;          /* wall clock */
 };
 
+/* The login behind a token, kept by the sessions and registrations that were made with it. */
+enum { GRANT_LOGIN_ID_SIZE = 33 };
+struct grant_login {
+    char session[GRANT_LOGIN_ID_SIZE], subject[GRANT_LOGIN_ID_SIZE]; /* of struct jwt_login */
+    uint64_t login_ms;                                               /* 0: there was no token */
+};
+
 /* Texts may be NULL or empty. */
 struct grant {
     enum grant_kind kind;
@@ -43,10 +51,11 @@ struct grant {
     /* Without a credentials index: when it was last confirmed. The account must be older. 0:
      * unknown. */
     uint64_t issued_ms;
-    const char *ids[3];   /* of a token: its own ID, and those of the tokens it was made from */
-    const char *client;   /* a token's OAuth client, or a SIP binding's resource */
-    const char *issuer;   /* the uuid of the telephony cluster that the token comes from */
-    bool is_local_client; /* the OAuth client is registered in this cluster */
+    const char *ids[3]; /* of a token: its own ID, and those of the tokens it was made from */
+    const char *logins[2]; /* of a token: session and subject, as in struct grant_login */
+    const char *client;    /* a token's OAuth client, or a SIP binding's resource */
+    const char *issuer;    /* the uuid of the telephony cluster that the token comes from */
+    bool is_local_client;  /* the OAuth client is registered in this cluster */
 };
 
 enum grant_state {
@@ -59,6 +68,14 @@ enum grant_state {
 
 /* The stamp for a user who has just authenticated. The index is 0 without a local account. */
 struct grant_stamp grant_stamp_now(const struct statedb_view *view, struct span user);
+
+/* The texts may be NULL. */
+struct grant_login grant_login_of(const char *session, const char *subject, uint64_t login_ms);
+
+/* Whether the account is disabled: here or, for an account without IM, at the peer that is the
+ * user's home. */
+bool grant_is_disabled(const struct statedb_view *view, struct span user,
+                       const struct Store__UserRow *account);
 
 /* Returns an enum grant_state or a store error. */
 int grant_check(const struct statedb_view *view, const struct grant *grant);

@@ -20,6 +20,9 @@
  *     issuer UUID CLIENT          the same for a telephony cluster's client
  *     name NAME                   the telephony clusters' tokens that name a leaver by this
  *                                 user ID or directory URI
+ *     logout LOGIN                what was made from these logins at the identity provider
+ *     ended LOGIN, ended          a short-lived copy, and a row that changes with each, for
+ *                                 polling
  *     recent TIME ...             a copy for key sync
  *     sip                         rewritten with each "sip ADDRESS", for polling
  *
@@ -27,10 +30,14 @@
 #define REVOCATION_RECENT "recent "
 #define REVOCATION_SIP    "sip"
 #define REVOCATION_ENTRY  "entry"
+#define REVOCATION_LOGOUT "logout"
+#define REVOCATION_ENDED  "ended"
 
 enum {
-    REVOCATION_RECENT_MS = 24 * 3600 * 1000, /* maximum access token lifetime */
-    REVOCATION_FUTURE_MS = 60000,            /* beyond any difference between good clocks */
+    REVOCATION_ENDED_S = 3600,
+    REVOCATION_LOGOUT_KEEP_S = 305 * 24 * 3600, /* a login's tokens, then a push registration */
+    REVOCATION_RECENT_MS = 24 * 3600 * 1000,    /* maximum access token lifetime */
+    REVOCATION_FUTURE_MS = 60000,               /* beyond any difference between good clocks */
     REVOCATION_DAY_S = 24 * 3600,
 };
 
@@ -74,8 +81,8 @@ static void revocation_stage_recent(struct object_batch *batch, Admin__TokenRevo
 {
     CLEANUP(strbuf_done) struct strbuf name = {0};
     row->revoked_ms = monoclock_wall_us() / 1000;
-    strbuf_printf(&name, REVOCATION_RECENT "%016" PRIx64 " %s%s %s", ~row->revoked_ms,
-                  row->token_id, row->address, row->client_id);
+    strbuf_printf(&name, REVOCATION_RECENT "%016" PRIx64 " %s%s%s %s", ~row->revoked_ms,
+                  row->token_id, row->login_id, row->address, row->client_id);
     row->name = arena_text(&batch->arena, strbuf_span(&name));
     object_batch_put(batch, &kinds_oauth_revocation, row, OBJECT_BATCH_PUT)->row->expires_us =
         (row->revoked_ms + REVOCATION_RECENT_MS) * 1000;
@@ -149,6 +156,25 @@ void grant_revocation_stage_export(struct object_batch *batch, const Admin__EndU
 void grant_revocation_stage_client(struct object_batch *batch, const char *client_id)
 {
     (void)revocation_stage_now(batch, "client", "", client_id, 0);
+}
+
+static void revocation_stage_logout(struct object_batch *batch, const char *login_id,
+                                    uint64_t revoked_ms)
+{
+    const uint64_t ended_s = monoclock_wall_us() / 1000000 + REVOCATION_ENDED_S;
+    (void)revocation_stage(
+        batch, revocation_name(REVOCATION_LOGOUT, span_text(login_id), "", &batch->arena),
+        revoked_ms, revoked_ms / 1000 + REVOCATION_LOGOUT_KEEP_S);
+    (void)revocation_stage_now(batch, REVOCATION_ENDED, login_id, "", ended_s);
+    (void)revocation_stage_now(batch, REVOCATION_ENDED, "", "", ended_s);
+}
+
+void grant_revocation_stage_logout(struct object_batch *batch, const char *login_id)
+{
+    Admin__TokenRevocation recent = ADMIN__TOKEN_REVOCATION__INIT;
+    revocation_stage_logout(batch, login_id, monoclock_wall_us() / 1000);
+    recent.login_id = arena_text(&batch->arena, span_text(login_id));
+    revocation_stage_recent(batch, &recent);
 }
 
 void grant_revocation_stage_use(struct object_batch *batch, const char *id, uint64_t expires_s)
@@ -241,21 +267,62 @@ void grant_revocation_stage_client_copy(const struct statedb_view *view,
     revocation_stage_unknown(view, batch, "issuer", issuer, copy);
 }
 
-void grant_revocation_poll(const struct statedb_view *view, uint64_t *seen_index,
-                           void (*each)(struct span user, void *arg), void *arg)
+void grant_revocation_stage_logout_copy(const struct statedb_view *view,
+                                        struct object_batch *batch, const char *login_id,
+                                        uint64_t revoked_ms)
+{
+    if (revocation_find(view, REVOCATION_LOGOUT, span_text(login_id), "", revoked_ms) == 0)
+        revocation_stage_logout(batch, login_id, revoked_ms);
+}
+
+/* prefix: the scope and a space. */
+static void revocation_poll(const struct statedb_view *view, const char *scope,
+                            struct span prefix, uint64_t *seen_index,
+                            void (*each)(struct span subject, void *arg), void *arg)
 {
     uint64_t index = 0;
-    int rc = revocation_version(view, REVOCATION_SIP, SPAN_NONE, &index);
+    int rc = revocation_version(view, scope, SPAN_NONE, &index);
     if (rc != 0 || index <= *seen_index)
         return;
-    OBJECT_EACH_FROM (kinds_oauth_revocation, row, view, SPAN(REVOCATION_SIP " "), SPAN(""),
-                      &rc) {
-        const struct span rest = span_from(span_text(row->name), strlen(REVOCATION_SIP " "));
+    OBJECT_EACH_FROM (kinds_oauth_revocation, row, view, prefix, SPAN(""), &rc) {
+        const struct span rest = span_from(span_text(row->name), prefix.size);
         if (row->version > *seen_index)
             each(span_first(rest, span_index(rest, ' ')), arg);
     }
     if (rc == 0)
         *seen_index = index;
+}
+
+void grant_revocation_poll(const struct statedb_view *view, uint64_t *seen_index,
+                           void (*each)(struct span user, void *arg), void *arg)
+{
+    revocation_poll(view, REVOCATION_SIP, SPAN(REVOCATION_SIP " "), seen_index, each, arg);
+}
+
+void grant_revocation_poll_logouts(const struct statedb_view *view, uint64_t *seen_index,
+                                   void (*each)(struct span login_id, void *arg), void *arg)
+{
+    revocation_poll(view, REVOCATION_ENDED, SPAN(REVOCATION_ENDED " "), seen_index, each, arg);
+}
+
+static int revocation_find_logout(const struct statedb_view *view, const char *const ids[2],
+                                  uint64_t login_ms)
+{
+    int rc = 0;
+    for (size_t i = 0; rc == 0 && i < 2; i++)
+        if (ids[i] && ids[i][0])
+            rc = revocation_find(view, REVOCATION_LOGOUT, span_text(ids[i]), "", login_ms);
+    return rc;
+}
+
+int grant_revocation_is_logged_out(const struct statedb_view *view, struct span user,
+                                   const struct grant_login *login)
+{
+    if (login->login_ms == 0)
+        return 0;
+    const int rc = revocation_find_logout(
+        view, (const char *[]){login->session, login->subject}, login->login_ms);
+    return rc ? rc : revocation_find(view, REVOCATION_LOGOUT, user, "", login->login_ms);
 }
 
 int grant_revocation_applies(const struct statedb_view *view, const struct grant *grant)
@@ -269,6 +336,8 @@ int grant_revocation_applies(const struct statedb_view *view, const struct grant
     for (size_t i = 0; rc == 0 && i < COUNT_OF(grant->ids); i++)
         if (grant->ids[i] && grant->ids[i][0])
             rc = revocation_find(view, "id", span_text(grant->ids[i]), "", 0);
+    if (rc == 0)
+        rc = revocation_find_logout(view, grant->logins, login_ms);
     if (rc == 0 && scope)
         rc = revocation_find(view, scope, grant->user, "", login_ms);
     if (rc == 0 && scope && has_client)

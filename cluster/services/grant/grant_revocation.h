@@ -43,6 +43,17 @@ void grant_revocation_stage_entry(struct object_batch *batch, const char *ldap_i
 void grant_revocation_stage_user(struct object_batch *batch, enum grant_kind kind,
                                  const char *address, const char *client);
 
+/* A logout at the identity provider: revokes the tokens of the logins so far with this session
+ * or subject (struct grant_login), and ends the sessions and push registrations that were made
+ * with them. It also reaches the clusters that sync keys from this one. */
+void grant_revocation_stage_logout(struct object_batch *batch, const char *login_id);
+
+/* Stages a telephony cluster's logout, unless it is known. login_id may also be a user's
+ * address, for all that the user has made with tokens. */
+void grant_revocation_stage_logout_copy(const struct statedb_view *view,
+                                        struct object_batch *batch, const char *login_id,
+                                        uint64_t revoked_ms);
+
 /* Revokes all tokens issued so far to OAuth clients of this name. */
 void grant_revocation_stage_client(struct object_batch *batch, const char *client_id);
 
@@ -82,12 +93,18 @@ int grant_revocation_list_recent(const struct statedb_view *view, object_store_f
 void grant_revocation_poll(const struct statedb_view *view, uint64_t *seen_index,
                            void (*each)(struct span user, void *arg), void *arg);
 
+/* The same with the login_id of each logout in the last hour. */
+void grant_revocation_poll_logouts(const struct statedb_view *view, uint64_t *seen_index,
+                                   void (*each)(struct span login_id, void *arg), void *arg);
+
 /* These return 1, 0 or a store error. */
 int grant_revocation_applies(const struct statedb_view *view, const struct grant *grant);
 int grant_revocation_applies_to_entry(const struct statedb_view *view, const char *ldap_id,
                                       const char *client_id, uint64_t login_ms);
 int grant_revocation_applies_to_names(const struct statedb_view *view, const char *user_id,
                                       const char *directory_uri, uint64_t login_ms);
+int grant_revocation_is_logged_out(const struct statedb_view *view, struct span user,
+                                   const struct grant_login *login);
 int grant_revocation_is_used(const struct statedb_view *view, const char *id);
 
 /* Whether the first operation of such a batch succeeded. */

@@ -2,6 +2,7 @@
 #include "cluster/services/oauth/oauth_keys.h"
 
 #include <assert.h>
+#include <jansson.h>
 
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
@@ -12,6 +13,7 @@
 #include "cluster/services/object/object_store.h"
 #include "proto/auth/jwt/jwt_key.h"
 #include "proto/rpc/object/kinds_oauth.h"
+#include "proto/rpc/object/kinds_sso.h"
 #include "proto/rpc/object/kinds_telephony.h"
 #include "replication/read/read.h"
 
@@ -22,6 +24,17 @@ bool oauth_keys_is_enabled(const struct statedb_view *view)
     struct cluster_settings settings;
     cluster_settings_get(&settings, view);
     return settings.oauth_enabled;
+}
+
+enum oauth_keys_login oauth_keys_login(const struct statedb_view *view)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    const Admin__SingleSignOn *sso = NULL;
+    return OBJECT_READ(view, kinds_sso_settings, SPAN(OBJECT_SINGLETON_NAME), &arena, &sso) ==
+                       1 &&
+                   sso->provider[0]
+               ? OAUTH_KEYS_LOGIN_PROVIDER
+               : OAUTH_KEYS_LOGIN_PASSWORD;
 }
 
 bool oauth_keys_has_sources(const struct statedb_view *view)
@@ -116,6 +129,20 @@ bool oauth_keys_has_empty_source(const struct statedb_view *view)
 
 /* ---- Key sync --------------------------------------------------------------------------- */
 
+static const char *const keys_logins[] = {[OAUTH_KEYS_LOGIN_UNKNOWN] = "",
+                                          [OAUTH_KEYS_LOGIN_PASSWORD] = "password",
+                                          [OAUTH_KEYS_LOGIN_PROVIDER] = "provider"};
+
+static enum oauth_keys_login keys_read_login(struct span document)
+{
+    json_auto_t *json = json_loadb(document.ptr, document.size, 0, NULL);
+    const struct span name = span_text(json_string_value(json_object_get(json, "login")));
+    for (size_t i = 0; i < COUNT_OF(keys_logins); i++)
+        if (span_is(name, keys_logins[i]))
+            return (enum oauth_keys_login)i;
+    return OAUTH_KEYS_LOGIN_UNKNOWN;
+}
+
 int oauth_keys_export(const struct statedb_view *view, struct strbuf *out)
 {
     CLEANUP(arena_wipe) struct arena arena = {0};
@@ -133,15 +160,17 @@ int oauth_keys_export(const struct statedb_view *view, struct strbuf *out)
         jwt_key_write(key, false, out);
         jwt_key_free(key);
     }
-    strbuf_add_text(out, "],\"revocations\":");
+    strbuf_printf(out,
+                  "],\"login\":\"%s\",\"revocations\":", keys_logins[oauth_keys_login(view)]);
     if (rc == 0)
         rc = oauth_sharing_export(view, out);
     strbuf_add_byte(out, '}');
     return rc < 0 ? rc : count;
 }
 
-void oauth_keys_stage_add(struct object_batch *batch, const struct jwt_key *key,
-                          enum oauth_key_role role, struct span cluster)
+static void keys_stage_one(struct object_batch *batch, const struct jwt_key *key,
+                           enum oauth_key_role role, struct span cluster,
+                           enum oauth_keys_login login)
 {
     CLEANUP(strbuf_wipe) struct strbuf jwk = {0};
     Admin__TokenKey row = ADMIN__TOKEN_KEY__INIT;
@@ -150,8 +179,15 @@ void oauth_keys_stage_add(struct object_batch *batch, const struct jwt_key *key,
     row.jwk = jwk.data;
     row.cluster = arena_text(&batch->arena, cluster);
     row.role = role;
+    row.issuer_login = login;
     row.created_us = monoclock_wall_us();
     (void)object_batch_put(batch, &kinds_oauth_key, &row, OBJECT_BATCH_PUT);
+}
+
+void oauth_keys_stage_add(struct object_batch *batch, const struct jwt_key *key,
+                          enum oauth_key_role role, struct span cluster)
+{
+    keys_stage_one(batch, key, role, cluster, OAUTH_KEYS_LOGIN_UNKNOWN);
 }
 
 static const Admin__TokenKey *keys_in_list(const struct oauth_key_list *list, const char *id)
@@ -163,7 +199,8 @@ static const Admin__TokenKey *keys_in_list(const struct oauth_key_list *list, co
 }
 
 static int keys_stage_set(const struct statedb_view *view, struct span cluster,
-                          struct jwt_key *const *keys, size_t count, struct object_batch *batch)
+                          struct jwt_key *const *keys, size_t count,
+                          enum oauth_keys_login login, struct object_batch *batch)
 {
     CLEANUP(arena_wipe) struct arena arena = {0};
     struct oauth_key_list stored;
@@ -175,12 +212,14 @@ static int keys_stage_set(const struct statedb_view *view, struct span cluster,
         if (row && !span_is(cluster, row->cluster))
             return ERR_EXISTS;
     }
-    for (size_t i = 0; i < count; i++)
-        if (!keys_in_list(&stored, keys[i]->id))
-            oauth_keys_stage_add(batch, keys[i],
-                                 keys[i]->use == JWT_KEY_SIGNING ? OAUTH_KEY_SIGNING
-                                                                 : OAUTH_KEY_ENCRYPTION,
-                                 cluster);
+    for (size_t i = 0; i < count; i++) {
+        const Admin__TokenKey *row = keys_in_list(&stored, keys[i]->id);
+        if (!row || row->issuer_login != login)
+            keys_stage_one(batch, keys[i],
+                           keys[i]->use == JWT_KEY_SIGNING ? OAUTH_KEY_SIGNING
+                                                           : OAUTH_KEY_ENCRYPTION,
+                           cluster, login);
+    }
     for (size_t i = 0; i < stored.count; i++) {
         const char *id = stored.rows[i]->name;
         bool is_kept = !span_is(cluster, stored.rows[i]->cluster);
@@ -206,7 +245,8 @@ int oauth_keys_stage_replace(const struct statedb_view *view, struct span cluste
                                                   : "the key set is not valid");
         return count;
     }
-    const int rc = keys_stage_set(view, cluster, keys, (size_t)count, batch);
+    const int rc =
+        keys_stage_set(view, cluster, keys, (size_t)count, keys_read_login(document), batch);
     for (int i = 0; i < count; i++)
         jwt_key_free(keys[i]);
     if (rc == 0)
@@ -222,5 +262,5 @@ int oauth_keys_stage_drop(const struct statedb_view *view, struct span cluster,
                           struct object_batch *batch)
 {
     assert(cluster.size > 0);
-    return keys_stage_set(view, cluster, NULL, 0, batch);
+    return keys_stage_set(view, cluster, NULL, 0, OAUTH_KEYS_LOGIN_UNKNOWN, batch);
 }

@@ -34,6 +34,14 @@ enum oauth_key_role { /* stored */
                       OAUTH_KEY_ROLES,
 };
 
+/* How users log in at an issuer. The key document has it as "login". */
+enum oauth_keys_login {                           /* stored */
+                        OAUTH_KEYS_LOGIN_UNKNOWN, /* its tokens do not say how the user logged
+                                                     in */
+                        OAUTH_KEYS_LOGIN_PASSWORD,
+                        OAUTH_KEYS_LOGIN_PROVIDER,
+};
+
 struct oauth_key {
     const char *id;
     const char *jwk;
@@ -43,6 +51,9 @@ struct oauth_key {
 
 /* The setting oauth.enabled. */
 bool oauth_keys_is_enabled(const struct statedb_view *view);
+
+/* That of this cluster. */
+enum oauth_keys_login oauth_keys_login(const struct statedb_view *view);
 
 /* Whether a telephony cluster is configured, from which keys may come. */
 bool oauth_keys_has_sources(const struct statedb_view *view);

@@ -5,6 +5,7 @@
 #include <strings.h>
 
 #include "base/util/cleanup.h"
+#include "base/util/word_list.h"
 #include "cluster/services/core/password_hash.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/core/services_propose.h"
@@ -13,13 +14,26 @@
 #include "cluster/services/grant/grant_revocation.h"
 #include "cluster/services/oauth/oauth_check.h"
 #include "cluster/services/oauth/oauth_rotation.h"
+#include "cluster/services/oauth/oauth_rule.h"
+#include "cluster/services/oauth/oauth_scope.h"
 #include "cluster/services/object/object_edit.h"
 #include "presenced/admin/v1/oauth.rpc.h"
 #include "proto/auth/verifier_record.h"
 #include "proto/rpc/object/kinds_oauth.h"
+#include "replication/raft/level.h"
+#include "replication/read/read_node.h"
 #include "replication/replica.h"
 
 /* ---- OAuth clients ---------------------------------------------------------------------- */
+
+/* Whether the client's earlier tokens open more than it may now get. */
+static bool oauth_client_is_narrowed(const Admin__OauthClient *former,
+                                     const Admin__OauthClient *client, struct arena *arena)
+{
+    return client->n_scopes > 0 &&
+           (former->n_scopes == 0 ||
+            !word_list_has_all(oauth_scope_of(client, arena), oauth_scope_of(former, arena)));
+}
 
 static bool oauth_client_stage(struct object_edit *edit)
 {
@@ -29,6 +43,10 @@ static bool oauth_client_stage(struct object_edit *edit)
         if (strchr(client->redirect_uris[i], '#')) /* RFC 6749, 3.1.2 */
             return object_value_fail(&edit->error, RPC_STATUS_INVALID_ARGUMENT, NULL,
                                      "a redirect URI cannot have a fragment");
+    if (client && client->n_scopes > 0 && !read_node_has_level(edit->view, LEVEL_LOGIN_RULES))
+        return object_value_fail(&edit->error, RPC_STATUS_FAILED_PRECONDITION,
+                                 "finish the upgrade",
+                                 "scopes need release 0.6.0 or later on every node");
     for (size_t i = 0; client && edit->password && i < SCRAM_VERIFIER_KINDS; i++) {
         Store__Verifier record;
         if (edit->password->verifiers[i].kind != SCRAM_VERIFIER_SHA_256)
@@ -41,9 +59,13 @@ static bool oauth_client_stage(struct object_edit *edit)
     }
     (void)object_edit_put(edit);
     /* Tokens name their client, so a client must not inherit those issued to its name. */
-    if (client && (!former || strcasecmp(former->name, client->name) != 0))
+    const bool is_same = client && former && strcasecmp(former->name, client->name) == 0;
+    const bool keeps_tokens = is_same && !oauth_client_is_narrowed(former, client, edit->arena);
+    if (is_same && !keeps_tokens)
+        edit->notice = "the client's earlier tokens are revoked, because they had wider scopes";
+    if (client && !keeps_tokens)
         grant_revocation_stage_client(edit->batch, client->name);
-    if (former && (!client || strcasecmp(former->name, client->name) != 0))
+    if (former && !keeps_tokens)
         grant_revocation_stage_export(edit->batch, NULL, former->name);
     return true;
 }
@@ -92,6 +114,7 @@ static const struct object_hooks oauth_hooks[] = {
 
 static const struct check_report_family oauth_checks[] = {
     {.name = "auth", .run = oauth_check_run},
+    {.name = "sso", .run = oauth_rule_check},
 };
 
 const struct services_module oauth_module = {

@@ -78,6 +78,13 @@ struct sharing_export {
     size_t count, size_max;
 };
 
+static bool sharing_has_left(const struct statedb_view *view, const Admin__TokenRevocation *row)
+{
+    READ_OWNED Store__UserRow *account = NULL;
+    const int rc = read_user(view, span_text(row->address), &account);
+    return rc == 0 || (rc == 1 && account->is_disabled);
+}
+
 static bool sharing_export_one(const void *object, void *arg)
 {
     const Admin__TokenRevocation *row = object;
@@ -86,7 +93,9 @@ static bool sharing_export_one(const void *object, void *arg)
     Admin__EndUser *user = NULL;
     const json_int_t at = (json_int_t)row->revoked_ms;
     json_t *entry = NULL;
-    if (row->token_id[0])
+    if (row->login_id[0])
+        entry = json_pack("{s:I,s:s}", "at", at, "sid", row->login_id);
+    else if (row->token_id[0])
         entry = json_pack("{s:I,s:s}", "at", at, "tid", row->token_id);
     else if (row->user_id[0])
         entry = json_pack("{s:I,s:s,s:s,s:s*,s:s}", "at", at, "uid", row->user_id, "uri",
@@ -98,6 +107,8 @@ static bool sharing_export_one(const void *object, void *arg)
              1) /* stored by 0.2.0 */
         entry = json_pack("{s:I,s:s,s:s,s:s}", "at", at, "uid", user->name, "uri",
                           user->directory_uri, "ccid", row->client_id);
+    if (entry && row->user_id[0] && !row->client_id[0] && sharing_has_left(export->view, row))
+        (void)json_object_set_new(entry, "left", json_true());
     char *text = entry ? json_dumps(entry, JSON_COMPACT) : NULL;
     if (text)
         strbuf_printf(export->out, "%s%s", export->count++ ? "," : "", text);
@@ -122,16 +133,20 @@ static void sharing_import_one(const struct statedb_view *view, struct span clus
     CLEANUP(arena_done) struct arena arena = {0};
     Admin__EndUser *user = NULL;
     struct oauth_sharing_user named = {"", "", ""};
-    const char *id = "", *client_id = "";
+    const char *id = "", *client_id = "", *login_id = "";
     json_int_t at = 0;
     /* A time in the future would lock the user out until then. */
-    if (json_unpack(entry, "{s:I,s?s,s?s,s?s,s?s,s?s}", "at", &at, "tid", &id, "uid",
-                    &named.user_id, "uri", &named.directory_uri, "lid", &named.ldap_id, "ccid",
-                    &client_id) != 0 ||
+    if (json_unpack(entry, "{s:I,s?s,s?s,s?s,s?s,s?s,s?s}", "at", &at, "sid", &login_id, "tid",
+                    &id, "uid", &named.user_id, "uri", &named.directory_uri, "lid",
+                    &named.ldap_id, "ccid", &client_id) != 0 ||
         (uint64_t)at > monoclock_wall_us() / 1000 + SHARING_CLOCK_AHEAD_MAX_MS ||
         strlen(id) > SHARING_ID_MAX || strlen(client_id) > SHARING_ID_MAX ||
-        strlen(named.ldap_id) > SHARING_ID_MAX)
+        strlen(named.ldap_id) > SHARING_ID_MAX || strlen(login_id) >= GRANT_LOGIN_ID_SIZE)
         return;
+    if (login_id[0]) {
+        grant_revocation_stage_logout_copy(view, batch, login_id, (uint64_t)at);
+        return;
+    }
     Admin__TokenRevocation copy = ADMIN__TOKEN_REVOCATION__INIT;
     copy.revoked_ms = (uint64_t)at;
     copy.token_id = UNCONST(id);
@@ -146,6 +161,8 @@ static void sharing_import_one(const struct statedb_view *view, struct span clus
         copy.address = user->address;
         if (user->ldap_id[0])
             copy.ldap_id = user->ldap_id;
+        if (json_is_true(json_object_get(entry, "left")))
+            grant_revocation_stage_logout_copy(view, batch, user->address, copy.revoked_ms);
     }
     grant_revocation_stage_copy(view, batch, &copy);
 }

@@ -3,7 +3,11 @@
  * users mapped to local ones, and its recent revocations. Those travel in the key document:
  *
  *     "revocations": [{"at": MS, "tid": ID}, {"at": MS, "ccid": CLIENT},
- *                     {"at": MS, "uid": ID, "uri": URI, "lid": LDAP-ID, "ccid": CLIENT}]
+ *                     {"at": MS, "uid": ID, "uri": URI, "lid": LDAP-ID, "ccid": CLIENT},
+ *                     {"at": MS, "sid": LOGIN}]
+ *
+ * A user's entry also has "left": true while the user is disabled or removed. The sessions that
+ * were opened with the revoked tokens then end too.
  *
  * Threads: any, with a view of that thread. */
 #pragma once

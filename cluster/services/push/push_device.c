@@ -7,7 +7,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/hex.h"
 #include "base/util/strbuf.h"
-#include "cluster/services/grant/grant.h"
+#include "cluster/services/grant/grant_revocation.h"
 #include "cluster/services/object/object_store.h"
 #include "proto/rpc/rpc_message.h"
 #include "replication/read/read_object.h"
@@ -66,8 +66,11 @@ static bool registration_keep(struct registration_walk *walk, const Admin__PushD
     const struct grant grant = {.kind = GRANT_PUSH,
                                 .user = walk->user,
                                 .stamp.credentials_index = device->credentials_index};
+    const struct grant_login login =
+        grant_login_of(device->login_session, device->login_subject, device->login_ms);
 
     if (push_device_expiry_us(device) < wallclock_us() ||
+        grant_revocation_is_logged_out(walk->view, walk->user, &login) == 1 ||
         (device->credentials_index && grant_check(walk->view, &grant) > GRANT_VALID))
         return true;
     rpc_message_pack(&device->base, &packed);

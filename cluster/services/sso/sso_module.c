@@ -161,6 +161,8 @@ static void sso_answer_metadata(struct rpc_call *call, const Store__Result *resu
     answer.entity_id = arena_text(arena, span_text(site.entity_id));
     answer.metadata = arena_text(arena, span_text(sso_site_metadata(&site, arena)));
     answer.redirect_uris = sso_site_endpoints(&site, SSO_SITE_OIDC_PATH, arena);
+    answer.logout_uris = sso_site_endpoints(&site, SSO_SITE_LOGOUT_PATH, arena);
+    answer.n_logout_uris = site.url_count;
     answer.n_redirect_uris = site.url_count;
     rpc_call_finish(call, &answer.base);
 }

@@ -12,6 +12,7 @@ struct node_config;
 
 #define SSO_SITE_SAML_PATH    "/ssosp/saml/SSO"
 #define SSO_SITE_OIDC_PATH    "/ssosp/oidc/callback"
+#define SSO_SITE_LOGOUT_PATH  "/ssosp/oidc/logout"
 #define SSO_SITE_TEST_PATH    "/ssosp/test"
 #define SSO_SITE_CONSOLE_PATH "/ssosp/console/login"
 

@@ -41,6 +41,7 @@
 struct hub_link;
 struct metric;
 struct pep_cache;
+struct xmpp_logout;
 
 struct im {
     struct im_config config;
@@ -106,7 +107,8 @@ struct im_worker {
     struct temporary_presence temporary;
     struct group_backlog groups;
     SLIST_HEAD(, hub_link) hubs;
-    bool will_close; /* im_lifecycle_prepare_close() */
+    struct xmpp_logout *logouts; /* owned by the XMPP front ends; NULL while none needs it */
+    bool will_close;             /* im_lifecycle_prepare_close() */
     bool is_open, is_closing, is_closed, is_evict_asked;
     bool has_expiring_mirrors; /* session_mirror_sweep() may find one */
     bool has_spool;            /* all nodes can apply spooled messages */

@@ -4,9 +4,11 @@
 #include "base/sys/log.h"
 #include "base/util/cleanup.h"
 #include "base/util/decimal.h"
+#include "base/util/word_list.h"
 #include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/config/public_url.h"
+#include "cluster/services/oauth/oauth_scope.h"
 #include "node/auth/single_use.h"
 #include "node/web/oauth/oauth_call.h"
 #include "node/web/oauth/oauth_page.h"
@@ -24,12 +26,13 @@ enum authorize_field {
     FIELD_CHALLENGE,
     FIELD_CHALLENGE_METHOD,
     FIELD_LOCALES,
+    FIELD_MAX_AGE,
     FIELD_COUNT,
 };
 
 static const char *const authorize_names[FIELD_COUNT] = {
-    "client_id", "redirect_uri",   "response_type",         "state",
-    "scope",     "code_challenge", "code_challenge_method", "ui_locales",
+    "client_id",      "redirect_uri",          "response_type", "state",   "scope",
+    "code_challenge", "code_challenge_method", "ui_locales",    "max_age",
 };
 
 struct authorize {
@@ -151,6 +154,15 @@ static const char *authorize_find_error(const struct oauth_call *call, const cha
     *ret_why = "The scope is too long";
     if (strlen(fields[FIELD_SCOPE].value) > AUTHORIZE_SCOPE_MAX)
         return "invalid_scope";
+    *ret_why = "The client is limited to other scopes";
+    if (call->client->n_scopes > 0 &&
+        !word_list_has_all(oauth_scope_of(call->client, call->arena),
+                           fields[FIELD_SCOPE].value))
+        return "invalid_scope";
+    *ret_why = "The max_age must be a number of seconds";
+    if (fields[FIELD_MAX_AGE].value[0] &&
+        decimal_u64(span_text(fields[FIELD_MAX_AGE].value), &(uint64_t){0}) < 0)
+        return "invalid_request";
     *ret_why = "A code_challenge with code_challenge_method S256 is required";
     if (!authorize_is_implicit(call) && (challenge[0] || !call->client->confidential) &&
         (strlen(challenge) != AUTHORIZE_CHALLENGE_SIZE ||
@@ -250,10 +262,17 @@ static void authorize_issue(struct oauth_call *call, const struct auth_account *
     const struct authorize *a = call->state;
     struct jwt_claims claims = auth_token_new_claims(account, call->arena);
     claims.provider = sso ? sso->site.settings->provider : NULL;
-    claims.login = sso ? sso_login_describe(sso)
-                       : (struct jwt_login){.time_s = claims.login_ms / 1000, .amr = "pwd"};
+    claims.login =
+        sso ? sso_login_describe(sso)
+            : (struct jwt_login){.time_s = claims.login_ms / 1000, .amr = JWT_LOGIN_PASSWORD};
     claims.client_id = call->client->name;
     claims.scope = a->fields[FIELD_SCOPE].value;
+    if (call->client->n_scopes > 0) {
+        struct span asked = span_text(claims.scope);
+        if (word_list_next(&asked).size == 0)
+            claims.scope = oauth_scope_of(call->client, call->arena);
+        claims.limit = claims.scope;
+    }
     if (!(authorize_is_implicit(call) ? authorize_issue_token(call, &claims)
                                       : authorize_issue_code(call, &claims)))
         authorize_redirect(call, "error", "temporarily_unavailable",

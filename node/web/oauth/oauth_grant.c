@@ -33,6 +33,7 @@ static void grant_issue(struct oauth_call *call, bool has_refresh_token, uint64_
     claims.login_ms = call->token.claims.login_ms;
     claims.login = call->token.claims.login;
     claims.provider = call->token.claims.provider;
+    claims.limit = call->token.claims.limit;
     claims.client_id = call->client->name;
     claims.scope = call->token.claims.scope[0] ? call->token.claims.scope : OAUTH_CALL_SCOPE;
     const char *access =

@@ -22,15 +22,16 @@ static void oauth_serve_metadata(struct httpd_request *request)
     json_t *methods = json_pack("[s,s,s]", "none", "client_secret_basic", "client_secret_post");
     oauth_call_reply(
         call, 200,
-        json_pack("{s:s,s:s,s:s,s:s,s:[s],s:[s],s:[s,s],s:[s],s:[s],s:O,s:o,s:b}", "issuer",
-                  oauth_call_url(call->http, ""), "authorization_endpoint",
+        json_pack("{s:s,s:s,s:s,s:s,s:[s],s:[s],s:[s,s],s:[s],s:[s,s,s,s],s:O,s:o,s:b}",
+                  "issuer", oauth_call_url(call->http, ""), "authorization_endpoint",
                   oauth_call_url(call->http, OAUTH_CALL_AUTHORIZE_PATH), "token_endpoint",
                   oauth_call_url(call->http, OAUTH_CALL_TOKEN_PATH), "revocation_endpoint",
                   oauth_call_url(call->http, OAUTH_CALL_REVOKE_PATH),
                   "response_types_supported", "code", "response_modes_supported", "query",
                   "grant_types_supported", "authorization_code", "refresh_token",
                   "code_challenge_methods_supported", "S256", "scopes_supported",
-                  OAUTH_CALL_SCOPE, "token_endpoint_auth_methods_supported", methods,
+                  OAUTH_CALL_SCOPE, "xmpp", "soap", "uds",
+                  "token_endpoint_auth_methods_supported", methods,
                   "revocation_endpoint_auth_methods_supported", methods,
                   "authorization_response_iss_parameter_supported", 1));
 }

@@ -61,6 +61,7 @@ void sso_console_finish(struct sso_login *login)
     if (!console_check_request(login))
         return;
     struct jwt_claims claims = auth_token_new_claims(&login->account, call->arena);
+    claims.login = sso_login_describe(login);
     claims.code_challenge = oauth_call_parameter(call, "code_challenge");
     const char *code =
         auth_token_issue(auth_service_keyring(call->web->auth), JWT_TOKEN_CONSOLE_CODE, &claims,

@@ -9,10 +9,12 @@
 #include "base/sys/metric.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
+#include "base/util/decimal.h"
 #include "base/util/hex.h"
 #include "cluster/services/directory/directory_home.h"
 #include "cluster/services/directory/directory_user.h"
 #include "cluster/services/grant/grant_revocation.h"
+#include "cluster/services/oauth/oauth_rule.h"
 #include "cluster/services/sso/sso_check.h"
 #include "node/auth/single_use.h"
 #include "node/web/oauth/oauth_authorize.h"
@@ -41,6 +43,7 @@ struct sso_login *sso_login_new(struct oauth_call *call)
 {
     struct sso_login *login = arena_zeroed(call->arena, sizeof(*login));
     login->call = call;
+    login->rule = oauth_rule_read(call->view, call->arena);
     call->state = login;
     if (sso_site_read(call->view, call->web->node, call->arena, &login->site) == 0)
         return login;
@@ -123,6 +126,14 @@ void sso_login_refuse(struct sso_login *login, int status, const char *shown)
     char address[HTTPD_ADDRESS_SIZE] = "";
     (void)uv_ip_name((const struct sockaddr *)&login->call->http->peer, address,
                      sizeof(address));
+    if (login->is_logout) { /* OpenID Connect Back-Channel Logout 1.0, 2.8 */
+        log_warn("sso: logout refused", LOG_STR("address", address),
+                 LOG_STR("reason", login->claims.refusal));
+        oauth_call_fail(login->call, status == 503 ? 503 : 400,
+                        status == 503 ? "temporarily_unavailable" : "invalid_request",
+                        "The logout failed. The server's log has the reason.");
+        return;
+    }
     log_warn("sso: login refused",
              LOG_STR("provider", login->provider ? login->provider->name : ""),
              LOG_STR("request", login->id ? login->id : ""), LOG_STR("address", address),
@@ -204,6 +215,55 @@ static int sso_find_account(struct sso_login *login)
                    : rc;
 }
 
+/* The max_age of the authorization request, or UINT64_MAX. */
+static uint64_t sso_asked_age_max(const struct sso_login *login)
+{
+    struct span text = SPAN_NONE;
+    uint64_t age_s = 0;
+    return login->purpose == SSO_FOR_OAUTH &&
+                   http_params_find(span_text(login->query), "max_age", login->call->arena,
+                                    &text) == 1 &&
+                   decimal_u64(text, &age_s) >= 0
+               ? age_s
+               : UINT64_MAX;
+}
+
+uint64_t sso_login_age_max(const struct sso_login *login)
+{
+    const uint64_t asked_s = sso_asked_age_max(login);
+    return login->rule.age_max_s ? MIN(login->rule.age_max_s, asked_s) : asked_s;
+}
+
+/* Returns false after replying. */
+static bool sso_check_rule(struct sso_login *login)
+{
+    const struct jwt_login shown = sso_login_describe(login);
+    const enum login_rule_result result =
+        login_rule_check(&login->rule, &shown, monoclock_wall_us() / 1000000);
+    const uint64_t age_s = login->begun_s > shown.time_s ? login->begun_s - shown.time_s : 0;
+    const uint64_t skew_s = login->is_forced ? login->site.settings->clock_skew_seconds : 0;
+    const bool is_too_old = age_s > skew_s && age_s - skew_s > sso_asked_age_max(login);
+    if (shown.acr[0] && sso_site_is_saml(login->provider))
+        sso_claims_note(&login->claims, SPAN("AuthnContextClassRef"), span_text(shown.acr));
+    if (shown.amr[0] && !sso_site_is_saml(login->provider))
+        sso_claims_note(&login->claims, SPAN("amr"), span_text(shown.amr));
+    if (result == LOGIN_RULE_MET && !is_too_old)
+        return true;
+    if (age_s > 0 && !login->is_forced) {
+        login->is_forced = true;
+        sso_set_cookie(login, span_text(login->id), "");
+        sso_login_begin(login, login->provider->name, login->purpose, span_text(login->query));
+        return false;
+    }
+    const char *text =
+        result ? login_rule_text(result) : "The login is older than the client's max_age";
+    sso_claims_refuse(&login->claims,
+                      "%s; the provider states acr \"%.150s\" and amr \"%.150s\"", text,
+                      shown.acr, shown.amr);
+    sso_login_refuse(login, 403, text);
+    return false;
+}
+
 void sso_login_accept(struct sso_login *login)
 {
     struct sso_claims *claims = &login->claims;
@@ -230,7 +290,7 @@ void sso_login_accept(struct sso_login *login)
         login->reason = rc == 0 ? LOGIN_REASON_UNKNOWN_SUBJECT : login->account.blocker;
     if (claims->refusal[0])
         sso_login_refuse(login, rc < 0 ? 503 : 403, claims->refusal);
-    else
+    else if (sso_check_rule(login))
         single_use_spend(auth_service_single_use(login->call->web->auth), login->id, sso_spent,
                          login);
 }
@@ -289,6 +349,7 @@ void sso_login_begin(struct sso_login *login, const char *provider, enum sso_pur
         return;
     }
     const bool is_saml = sso_site_is_saml(login->provider);
+    login->is_forced = login->is_forced || sso_login_age_max(login) == 0;
     strbuf_printf(&callback, "%s%s", base, is_saml ? SSO_SITE_SAML_PATH : SSO_SITE_OIDC_PATH);
     login->callback = arena_text(call->arena, strbuf_span(&callback));
     login->id = sso_random_text(call->arena, "_", SSO_ID_SIZE); /* a valid XML ID */
@@ -318,7 +379,8 @@ void sso_login_redirect(struct sso_login *login, struct span url)
                                 .scope = sso_purpose_names[login->purpose],
                                 .redirect_uri = login->callback,
                                 .code_challenge = login->verifier,
-                                .query = login->query};
+                                .query = login->query,
+                                .generation = login->is_forced};
     const char *sealed =
         strlen(login->query) > SSO_COOKIE_MAX
             ? login->query
@@ -368,6 +430,8 @@ bool sso_login_restore(struct sso_login *login, const char *id, bool is_saml)
     login->callback = claims.redirect_uri;
     login->verifier = claims.code_challenge;
     login->query = claims.query;
+    login->begun_s = claims.issued_s;
+    login->is_forced = claims.generation != 0;
     for (size_t i = 0; i < SSO_PURPOSES; i++)
         if (strcmp(claims.scope, sso_purpose_names[i]) == 0)
             login->purpose = (enum sso_purpose)i;

@@ -2,11 +2,14 @@
 #include "node/web/sso/sso_oidc.h"
 
 #include <assert.h>
+#include <inttypes.h>
 
 #include "base/event/loop.h"
+#include "base/sys/log.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
+#include "cluster/services/grant/grant_revocation.h"
 #include "cluster/services/http/http_client.h"
 #include "cluster/services/object/outbound_proxy.h"
 #include "node/web/sso/sso_service.h"
@@ -14,7 +17,7 @@
 #include "proto/auth/sso/oidc_token.h"
 #include "proto/http/http_params.h"
 
-enum { OIDC_WAIT_MS = 10000, OIDC_CACHE_MS = 600000 };
+enum { OIDC_WAIT_MS = 10000, OIDC_CACHE_MS = 600000, OIDC_LOGOUT_REFETCH_MS = 5000 };
 
 typedef void (*oidc_step_fn)(struct sso_login *login, struct span document);
 
@@ -141,6 +144,14 @@ static void oidc_authorize(struct sso_login *login, struct span discovery)
     strbuf_printf(&url, "%s%c", endpoints->authorization_url,
                   strchr(endpoints->authorization_url, '?') ? '&' : '?');
     oidc_provider_write_form(pairs, &url);
+    if (login->rule.acr[0]) {
+        strbuf_add_text(&url, "&acr_values=");
+        http_params_encode(&url, span_text(login->rule.acr));
+    }
+    if (sso_login_age_max(login) <= INT32_MAX)
+        strbuf_printf(&url, "&max_age=%" PRIu64, sso_login_age_max(login));
+    if (login->is_forced)
+        strbuf_add_text(&url, "&prompt=login");
     sso_login_redirect(login, strbuf_span(&url));
 }
 
@@ -184,34 +195,51 @@ static enum oidc_token_email oidc_email_rule(const Admin__IdentityProvider *prov
                                                             : OIDC_TOKEN_EMAIL_VERIFIED;
 }
 
+static struct oidc_token_terms oidc_terms(const struct sso_login *login)
+{
+    return (struct oidc_token_terms){.issuer = login->provider->issuer,
+                                     .client_id = login->provider->client_id,
+                                     .nonce = login->id,
+                                     .claim = sso_site_attribute(login->provider),
+                                     .now_s = (int64_t)(wallclock_us() / 1000000),
+                                     .clock_s = (int64_t)(monoclock_system_us() / 1000000),
+                                     .skew_s = login->site.settings->clock_skew_seconds,
+                                     .email = oidc_email_rule(login->provider),
+                                     .domains = login->provider->hosted_domains,
+                                     .domain_count = login->provider->n_hosted_domains};
+}
+
+static void oidc_fetch_keys(struct sso_login *login, oidc_step_fn next)
+{
+    const struct oidc_flow *flow = login->state;
+    oidc_fetch(login, "fetching the keys",
+               (struct http_client_request){.url = flow->endpoints.keys_url},
+               &login->call->web->sso->keys, next);
+}
+
+/* For a signature that no key verifies. Returns false unless the keys came from the cache. */
+static bool oidc_refetch_keys(struct sso_login *login, oidc_step_fn next)
+{
+    const struct oidc_flow *flow = login->state;
+    struct sso_document *cache = &login->call->web->sso->keys;
+    if (flow->cache == cache)
+        return false;
+    login->claims.refusal[0] = '\0';
+    cache->until_ms = 0;
+    oidc_fetch_keys(login, next);
+    return true;
+}
+
 static void oidc_verify(struct sso_login *login, struct span keys)
 {
     struct oidc_flow *flow = login->state;
-    struct sso_document *cache = &login->call->web->sso->keys;
-    flow->terms =
-        (struct oidc_token_terms){.issuer = login->provider->issuer,
-                                  .client_id = login->provider->client_id,
-                                  .nonce = login->id,
-                                  .claim = sso_site_attribute(login->provider),
-                                  .now_s = (int64_t)(wallclock_us() / 1000000),
-                                  .clock_s = (int64_t)(monoclock_system_us() / 1000000),
-                                  .skew_s = login->site.settings->clock_skew_seconds,
-                                  .email = oidc_email_rule(login->provider),
-                                  .domains = login->provider->hosted_domains,
-                                  .domain_count = login->provider->n_hosted_domains};
+    flow->terms = oidc_terms(login);
     const int rc = oidc_token_verify(span_text(flow->id_token), keys, &flow->terms,
                                      login->call->arena, &flow->identity, &login->claims);
-    if (rc == ERR_NOT_FOUND && flow->cache != cache) { /* the keys came from the cache */
-        login->claims.refusal[0] = '\0';
-        cache->until_ms = 0;
-        oidc_fetch(login, "fetching the keys",
-                   (struct http_client_request){.url = flow->endpoints.keys_url}, cache,
-                   oidc_verify);
-    } else if (rc < 0) {
-        sso_login_refuse(login, 403, NULL);
-    } else {
+    if (rc == 0)
         oidc_ask_userinfo(login);
-    }
+    else if (rc != ERR_NOT_FOUND || !oidc_refetch_keys(login, oidc_verify))
+        sso_login_refuse(login, 403, NULL);
 }
 
 static void oidc_read_tokens(struct sso_login *login, struct span document)
@@ -222,9 +250,7 @@ static void oidc_read_tokens(struct sso_login *login, struct span document)
     (void)json_unpack(json, "{s?s,s?s}", "id_token", &id_token, "access_token", &access_token);
     flow->id_token = arena_text(login->call->arena, span_text(id_token));
     flow->access_token = arena_text(login->call->arena, span_text(access_token));
-    oidc_fetch(login, "fetching the keys",
-               (struct http_client_request){.url = flow->endpoints.keys_url},
-               &login->call->web->sso->keys, oidc_verify);
+    oidc_fetch_keys(login, oidc_verify);
 }
 
 static void oidc_redeem(struct sso_login *login, struct span discovery)
@@ -275,4 +301,80 @@ void sso_oidc_callback(struct httpd_request *request)
         sso_login_refuse(login, 403, NULL);
     else
         oidc_discover(login, oidc_redeem);
+}
+
+/* ---- Back-channel logout ---------------------------------------------------------------- */
+
+static void oidc_logged_out(struct oauth_call *call)
+{
+    const struct sso_login *login = call->state;
+    log_info("sso: logged out", LOG_STR("provider", login->provider->name),
+             LOG_STR("ends", login->claims.session[0] ? "one login" : "all logins of a user"));
+    oauth_call_reply(call, 200, json_object());
+}
+
+static void oidc_refuse_replay(struct oauth_call *call)
+{
+    struct sso_login *login = call->state;
+    sso_claims_refuse(&login->claims, "the logout token is replayed: it was already used");
+    sso_login_refuse(login, 400, NULL);
+}
+
+/* Anybody can send a token, so a bad one must not cause a request to the provider each time. */
+static bool oidc_may_refetch_for_logout(const struct sso_login *login)
+{
+    struct sso_service *service = login->call->web->sso;
+    const uint64_t now_ms = loop_now_ms(login->call->web->loop);
+    if (now_ms < service->next_refetch_ms)
+        return false;
+    service->next_refetch_ms = now_ms + OIDC_LOGOUT_REFETCH_MS;
+    return true;
+}
+
+static void oidc_verify_logout(struct sso_login *login, struct span keys)
+{
+    CLEANUP(object_batch_done) struct object_batch batch = {0};
+    struct oauth_call *call = login->call;
+    struct sso_claims *claims = &login->claims;
+    const struct oidc_token_terms terms = oidc_terms(login);
+    struct oidc_token_logout logout;
+    const int rc = oidc_token_verify_logout(
+        span_text(oauth_call_parameter(call, "logout_token")), keys, &terms, &logout, claims);
+    if (rc == ERR_NOT_FOUND && oidc_may_refetch_for_logout(login) &&
+        oidc_refetch_keys(login, oidc_verify_logout))
+        return;
+    if (rc < 0) {
+        sso_login_refuse(login, 400, NULL);
+        return;
+    }
+    grant_revocation_stage_use(&batch, logout.id, logout.keep_until_s);
+    grant_revocation_stage_logout(&batch,
+                                  claims->session[0] ? claims->session : claims->subject);
+    call->refused = oidc_refuse_replay;
+    oauth_call_commit(call, &batch, oidc_logged_out);
+}
+
+static void oidc_begin_logout(struct sso_login *login, struct span discovery)
+{
+    if (oidc_read_endpoints(login, discovery))
+        oidc_fetch_keys(login, oidc_verify_logout);
+}
+
+void sso_oidc_logout(struct httpd_request *request)
+{
+    struct oauth_call *call = oauth_call_new(request);
+    struct sso_login *login = sso_login_new(call);
+    if (!login)
+        return;
+    login->is_logout = true;
+    if (OBJECT_READ(call->view, kinds_sso_provider, span_text(login->site.settings->provider),
+                    call->arena, &login->provider) != 1 ||
+        sso_site_is_saml(login->provider))
+        sso_claims_refuse(&login->claims, "this cluster uses no OpenID Connect provider");
+    else if (!oauth_call_parameter(call, "logout_token")[0])
+        sso_claims_refuse(&login->claims, "logout_token is missing, repeated or badly encoded");
+    if (login->claims.refusal[0])
+        sso_login_refuse(login, 400, NULL);
+    else
+        oidc_discover(login, oidc_begin_logout);
 }

@@ -10,3 +10,6 @@ void sso_oidc_begin(struct sso_login *login);
 
 /* The redirection endpoint. */
 void sso_oidc_callback(struct httpd_request *request);
+
+/* OpenID Connect Back-Channel Logout 1.0: revokes the logins that a logout token names. */
+void sso_oidc_logout(struct httpd_request *request);

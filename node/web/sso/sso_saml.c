@@ -49,6 +49,8 @@ void sso_saml_begin(struct sso_login *login)
                                          .login_url = metadata.login_url,
                                          .consumer_url = login->callback,
                                          .key = login->site.key->key,
+                                         .contexts = login->rule.acr,
+                                         .is_forced = login->is_forced,
                                          .now_s = (int64_t)(wallclock_us() / 1000000)};
     if (saml_request_write_url(&request, &url) == 0) {
         sso_login_redirect(login, strbuf_span(&url));

@@ -63,6 +63,7 @@ static const struct httpd_route sso_routes[] = {
     {"POST", SSO_SITE_SAML_PATH, sso_saml_consume, SSO_FORM_MAX,
      .too_large = sso_refuse_large_form},
     {"GET", SSO_SITE_OIDC_PATH, .handle = sso_oidc_callback},
+    {"POST", SSO_SITE_LOGOUT_PATH, .handle = sso_oidc_logout},
     {"GET", "/ssosp/ws/config/metadata/sp", .handle = sso_serve_metadata},
     {"GET", SSO_SITE_TEST_PATH, .handle = sso_serve_test},
     {"GET", SSO_SITE_CONSOLE_PATH, .handle = sso_console_begin},

@@ -24,6 +24,7 @@ struct sso_service {
     struct http_client *client;
     size_t fetch_count;
     struct sso_document discovery, keys;
+    uint64_t next_refetch_ms; /* of the keys, for a logout token */
     struct metric *accepted, *refused;
 };
 

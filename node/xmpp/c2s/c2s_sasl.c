@@ -60,7 +60,8 @@ struct c2s_sasl {
     uint64_t login_index;
     struct fast_token_grant grant;
     bool has_grant;
-    bool is_sso;
+    bool is_sso, is_limited;
+    struct grant_login token;
     bool is_reported; /* its failure */
 
     X509 *certificate;
@@ -206,6 +207,9 @@ struct xmpp_login c2s_sasl_login(const struct c2s_sasl *s, struct span user)
     } else if (asked == SASL_EXCHANGE_NEED_TOKEN) {
         login.kind = XMPP_LOGIN_FAST;
         user_agent_key(user, strbuf_span(&s->agent), login.agent);
+    } else if (asked == SASL_EXCHANGE_NEED_BEARER) {
+        login.token = s->token;
+        login.is_limited = s->is_limited;
     }
     return login;
 }
@@ -328,12 +332,22 @@ static void c2s_sasl_serve(struct c2s_sasl *s, enum sasl_exchange_action need)
                : sasl_exchange_verdict(&s->exchange, request_id, SASL_EXCHANGE_UNAVAILABLE));
 }
 
+static void c2s_sasl_note_token(struct c2s_sasl *s, const struct jwt_claims *claims)
+{
+    s->is_sso = claims && span_text(claims->provider).size > 0;
+    s->is_limited = claims && span_text(claims->limit).size > 0;
+    s->token =
+        claims && span_text(claims->source_key).size > 0
+            ? grant_login_of(claims->login.session, claims->login.subject, claims->login_ms)
+            : (struct grant_login){0};
+}
+
 static void c2s_sasl_answered(enum sasl_exchange_action action, void *arg)
 {
     struct c2s_sasl *s = arg;
     const struct login_event *refusal = credentials_refusal(s->service->credentials);
     s->check = NULL;
-    s->is_sso = credentials_is_sso(s->service->credentials);
+    c2s_sasl_note_token(s, credentials_claims(s->service->credentials));
     if (refusal && refusal->reason == LOGIN_REASON_NOT_HOME && refusal->account)
         strbuf_add_text(&s->referred, refusal->account);
     if (refusal) /* now, because a client may leave before OAUTHBEARER's last step */

@@ -4,6 +4,7 @@
 
 #include <stdint.h>
 
+#include "cluster/services/grant/grant.h"
 #include "proto/auth/user_agent.h"
 
 enum xmpp_login_kind {
@@ -15,4 +16,6 @@ enum xmpp_login_kind {
 struct xmpp_login {
     enum xmpp_login_kind kind;
     uint8_t agent[USER_AGENT_KEY_SIZE]; /* the client that holds the FAST token */
+    struct grant_login token;           /* of an OAuth token or a one-time password */
+    bool is_limited;                    /* that token is limited to scopes */
 };

@@ -12,6 +12,7 @@
 #include "base/event/wheel.h"
 #include "base/sys/token_bucket.h"
 #include "base/util/hashmap.h"
+#include "base/util/list.h"
 #include "base/util/span.h"
 #include "node/im/schedule/scheduler.h"
 #include "node/im/session/session.h"
@@ -112,8 +113,9 @@ struct xmpp_session {
     struct xmpp_order order;
     struct xmpp_share share;
     struct scheduler_task logout;
-    struct wheel_timer bookmarks; /* pending notification: legacy_bookmarks.h */
-    struct wheel_timer silence;   /* liveness check of an idle client */
+    LIST_ENTRY(xmpp_session) token_link; /* xmpp_logout.h */
+    struct wheel_timer bookmarks;        /* pending notification: legacy_bookmarks.h */
+    struct wheel_timer silence;          /* liveness check of an idle client */
 };
 
 /* Processes a client element that has passed the CPU limit. Takes ownership of *arena, which

@@ -155,6 +155,9 @@ static void enable_store(const struct xmpp_iq *iq, Admin__PushDevice *device)
     device->resource =
         arena_text(iq->arena, im_resource(session_info_address(iq->xmpp->session)));
     device->registered_us = wallclock_us();
+    device->login_session = iq->xmpp->login.token.session;
+    device->login_subject = iq->xmpp->login.token.subject;
+    device->login_ms = iq->xmpp->login.token.login_ms;
     device->pushed_index = replica_applied(im_replica(iq->xmpp->im));
     if (read_user(xmpp_iq_view(iq), iq->requester, &user) == 1) {
         device->user_created_us = user->created_us;

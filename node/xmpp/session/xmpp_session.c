@@ -25,6 +25,7 @@
 #include "node/xmpp/pep/xmpp_caps.h"
 #include "node/xmpp/session/xmpp_cpu_limit.h"
 #include "node/xmpp/session/xmpp_input.h"
+#include "node/xmpp/session/xmpp_logout.h"
 #include "node/xmpp/session/xmpp_order.h"
 #include "node/xmpp/session/xmpp_sm.h"
 #include "proto/auth/address.h"
@@ -44,6 +45,7 @@ static void xmpp_session_free(struct xmpp_session *f)
 {
     xmpp_sm_stop(f);
     xmpp_cpu_limit_done(f);
+    xmpp_logout_forget(f);
     scheduler_cancel(f->worker, &f->logout);
     xmpp_order_done(f);
     legacy_bookmarks_stop(f);
@@ -104,6 +106,19 @@ void xmpp_session_fail(struct xmpp_session *f, enum stream_error_condition condi
     CLEANUP(strbuf_done) struct strbuf out = {0};
     stream_error_format(&out, condition, text, SPAN_NONE);
     xmpp_session_fail_with(f, strbuf_span(&out));
+}
+
+static void xmpp_session_end_login(struct xmpp_session *f)
+{
+    if (f->is_gone)
+        return;
+    if (f->request)
+        session_request_cancel(STEAL(f->request));
+    if (f->session) {
+        xmpp_session_cancel(f, true);
+        session_close(xmpp_session_lose_session(f));
+    }
+    xmpp_session_fail(f, STREAM_ERROR_NOT_AUTHORIZED, "the login has ended");
 }
 
 void xmpp_session_fail_count(struct xmpp_session *f, uint32_t h, uint64_t sent)
@@ -514,6 +529,7 @@ static void xmpp_session_arrived(struct message *message, void *owner)
     xmpp_sm_open(f);
     xmpp_order_open(f, xmpp_session_released);
     legacy_bookmarks_open(f);
+    xmpp_logout_watch(f, xmpp_session_end_login);
     free(arrival);
 }
 

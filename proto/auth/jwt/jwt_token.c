@@ -9,6 +9,8 @@
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 
+#define JWT_LIMITED "+lim"
+
 enum { JWS_PARTS = 3, JWE_PARTS = 5, VERIFIER_MIN = 43, VERIFIER_MAX = 128 };
 
 static const struct jwt_format {
@@ -45,6 +47,7 @@ static const struct jwt_claim {
     {"app", offsetof(struct jwt_claims, application), false},
     {"idp", offsetof(struct jwt_claims, provider), false},
     {"scope", offsetof(struct jwt_claims, scope), false},
+    {"lim", offsetof(struct jwt_claims, limit), false},
     {"redirect_uri", offsetof(struct jwt_claims, redirect_uri), false},
     {"code_challenge", offsetof(struct jwt_claims, code_challenge), false},
     {"query", offsetof(struct jwt_claims, query), false},
@@ -75,7 +78,8 @@ static int jwt_add_json(const char *bytes, size_t size, void *arg)
 static bool jwt_write_claims(const struct jwt_claims *claims, const char *type,
                              struct span issuer, struct strbuf *out)
 {
-    json_t *json = json_pack("{s:s,s:s}", "typ", "user", "ctyp", type);
+    json_t *json = json_pack("{s:s,s:s+}", "typ", "user", "ctyp", type,
+                             span_text(claims->limit).size ? JWT_LIMITED : "");
     int rc = 0;
     for (size_t i = 0; i < JWT_CLAIMS; i++) {
         const struct jwt_claim *claim = &jwt_claim_table[i];
@@ -263,7 +267,10 @@ static int jwt_decrypt(struct jwt_reading *r, struct span token)
 static int jwt_read_claims(const struct jwt_reading *r, const char *type,
                            struct jwt_claims *ret_claims)
 {
-    if (!span_is(jwt_member(r->payload, "ctyp"), type) ||
+    const struct span found = jwt_member(r->payload, "ctyp");
+    if (!span_has_prefix(found, span_text(type)) ||
+        !span_is(span_from(found, strlen(type)),
+                 jwt_member(r->payload, "lim").size ? JWT_LIMITED : "") ||
         !span_equal(jwt_member(r->payload, "iss"), r->issuer))
         return ERR_INVALID;
     for (size_t i = 0; i < JWT_CLAIMS; i++) {

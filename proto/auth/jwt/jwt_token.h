@@ -6,7 +6,8 @@
  *     all other types  the JWE alone; only the issuing cluster has the key
  *
  * Any other algorithm is refused before a key is used. The claim "ctyp" holds the type, so a
- * token of one type is never accepted as another.
+ * token of one type is never accepted as another. With the claim "lim", the type ends in
+ * "+lim", so that a release that would ignore the limit refuses the token.
  *
  * Pure: keys and time are passed in. */
 #pragma once
@@ -15,6 +16,8 @@
 
 #include "base/util/arena.h"
 #include "proto/auth/jwt/jwt_key.h"
+
+#define JWT_LOGIN_PASSWORD "pwd" /* the amr of the password page */
 
 enum { JWT_TOKEN_SIZE_MAX = 8192 };
 
@@ -58,6 +61,7 @@ struct jwt_claims {
     const char *application;    /* app: application user who logged this user in */
     const char *provider;       /* idp: the identity provider at which the user logged in */
     const char *scope;
+    const char *limit; /* lim: it opens only these scopes (oauth_scope.h); "": all */
     const char *redirect_uri;
     const char *code_challenge;
     const char *query;          /* of the request that a single sign-on login continues */

@@ -12,9 +12,12 @@
 #include "base/util/mem.h"
 #include "proto/auth/jwt/jwt_key.h"
 
+#define OIDC_LOGOUT_EVENT "http://schemas.openid.net/event/backchannel-logout"
+
 enum {
-    OIDC_KEYS_MAX = 64,     /* of a set; further ones are ignored */
-    OIDC_MODULUS_MIN = 342, /* characters of base64url: 2,048 bits */
+    OIDC_LOGOUT_MARGIN_S = 600, /* beyond any clock skew that can be allowed */
+    OIDC_KEYS_MAX = 64,         /* of a set; further ones are ignored */
+    OIDC_MODULUS_MIN = 342,     /* characters of base64url: 2,048 bits */
     OIDC_MODULUS_MAX = 1368,
 };
 
@@ -127,23 +130,34 @@ static bool oidc_check_domain(const json_t *payload, const struct oidc_token_ter
            sso_claims_refuse(claims, "wrong hosted domain: the claim hd is \"%.200s\"", domain);
 }
 
-static bool oidc_check_payload(const json_t *payload, const struct oidc_token_terms *terms,
-                               struct sso_claims *claims)
+/* What both kinds of tokens must meet. */
+static bool oidc_check_common(const json_t *payload, const struct oidc_token_terms *terms,
+                              const char *kind, double expires, struct sso_claims *claims)
 {
     const double now = (double)terms->now_s, skew = (double)terms->skew_s;
     const double latest = (double)MAX(terms->now_s, terms->clock_s);
-    const double expires = json_number_value(json_object_get(payload, "exp"));
     if (!oidc_is_issuer(oidc_member(payload, "iss"), terms->issuer))
         return sso_claims_refuse(claims, "wrong issuer: \"%.200s\" instead of \"%.200s\"",
                                  oidc_member(payload, "iss"), terms->issuer);
     if (!oidc_has_audience(payload, terms->client_id))
-        return sso_claims_refuse(claims, "wrong audience: the ID token is not for \"%.200s\"",
-                                 terms->client_id);
+        return sso_claims_refuse(claims, "wrong audience: the %s token is not for \"%.200s\"",
+                                 kind, terms->client_id);
     if (now - skew >= expires)
-        return sso_claims_refuse(claims, "the ID token expired %.0f s ago", now - expires);
+        return sso_claims_refuse(claims, "the %s token expired %.0f s ago", kind,
+                                 now - expires);
     if (latest + skew < json_number_value(json_object_get(payload, "iat")) ||
         latest + skew < json_number_value(json_object_get(payload, "nbf")))
-        return sso_claims_refuse(claims, "the ID token is not valid yet; check the clocks");
+        return sso_claims_refuse(claims, "the %s token is not valid yet; check the clocks",
+                                 kind);
+    return true;
+}
+
+static bool oidc_check_payload(const json_t *payload, const struct oidc_token_terms *terms,
+                               struct sso_claims *claims)
+{
+    if (!oidc_check_common(payload, terms, "ID",
+                           json_number_value(json_object_get(payload, "exp")), claims))
+        return false;
     if (strcmp(oidc_member(payload, "nonce"), terms->nonce) != 0)
         return sso_claims_refuse(claims, "the ID token has another nonce: it is replayed");
     return oidc_member(payload, "sub")[0] ||
@@ -235,36 +249,51 @@ static bool oidc_read_identity(json_t *payload, const struct oidc_token_terms *t
     return true;
 }
 
+/* Checks the signature, and returns like oidc_token_verify(). The caller owns *ret_payload,
+ * also after an error. kind: "ID" or "logout". */
+static int oidc_open(struct span token, struct span key_set, const char *kind,
+                     json_t **ret_payload, struct sso_claims *claims)
+{
+    CLEANUP(arena_wipe) struct arena arena = {0};
+    const struct span rest = span_from(token, span_index(token, '.') + 1);
+    const struct span signature = span_from(rest, span_index(rest, '.') + 1);
+    if (token.size > OIDC_TOKEN_SIZE_MAX) {
+        sso_claims_refuse(claims, "the %s token is longer than 65,536 bytes", kind);
+        return ERR_INVALID;
+    }
+    json_auto_t *header = oidc_decode_part(span_first(token, span_index(token, '.')));
+    *ret_payload = oidc_decode_part(span_first(rest, span_index(rest, '.')));
+    const struct oidc_algorithm *algorithm = oidc_find_algorithm(oidc_member(header, "alg"));
+    if (!json_is_object(header) || !json_is_object(*ret_payload) ||
+        json_object_get(header, "crit") || !jwt_key_is_base64url(signature)) {
+        sso_claims_refuse(claims, "the %s token is malformed or encrypted", kind);
+        return ERR_INVALID;
+    }
+    if (!algorithm || signature.size == 0) {
+        sso_claims_refuse(claims, "the %s token is not signed with RSA or ECDSA: alg is %.20s",
+                          kind, oidc_member(header, "alg"));
+        return ERR_INVALID;
+    }
+    if ((algorithm->curve && signature.size != algorithm->signature_size) ||
+        !oidc_is_signed_by(arena_copy(&arena, token), key_set, oidc_member(header, "kid"),
+                           algorithm)) {
+        sso_claims_refuse(claims,
+                          "the %s token's signature does not verify: it is altered, or "
+                          "its key is not the provider's",
+                          kind);
+        return ERR_NOT_FOUND;
+    }
+    return 0;
+}
+
 int oidc_token_verify(struct span token, struct span key_set,
                       const struct oidc_token_terms *terms, struct arena *arena,
                       struct oidc_token_identity *ret_identity, struct sso_claims *claims)
 {
-    const struct span rest = span_from(token, span_index(token, '.') + 1);
-    const struct span signature = span_from(rest, span_index(rest, '.') + 1);
-    if (token.size > OIDC_TOKEN_SIZE_MAX) {
-        sso_claims_refuse(claims, "the ID token is longer than 65,536 bytes");
-        return ERR_INVALID;
-    }
-    json_auto_t *header = oidc_decode_part(span_first(token, span_index(token, '.')));
-    json_auto_t *payload = oidc_decode_part(span_first(rest, span_index(rest, '.')));
-    const struct oidc_algorithm *algorithm = oidc_find_algorithm(oidc_member(header, "alg"));
-    if (!json_is_object(header) || !json_is_object(payload) ||
-        json_object_get(header, "crit") || !jwt_key_is_base64url(signature)) {
-        sso_claims_refuse(claims, "the ID token is malformed or encrypted");
-        return ERR_INVALID;
-    }
-    if (!algorithm || signature.size == 0) {
-        sso_claims_refuse(claims, "the ID token is not signed with RSA or ECDSA: alg is %.20s",
-                          oidc_member(header, "alg"));
-        return ERR_INVALID;
-    }
-    if ((algorithm->curve && signature.size != algorithm->signature_size) ||
-        !oidc_is_signed_by(arena_copy(arena, token), key_set, oidc_member(header, "kid"),
-                           algorithm)) {
-        sso_claims_refuse(claims, "the ID token's signature does not verify: it is altered, or "
-                                  "its key is not the provider's");
-        return ERR_NOT_FOUND;
-    }
+    json_auto_t *payload = NULL;
+    const int rc = oidc_open(token, key_set, "ID", &payload, claims);
+    if (rc < 0)
+        return rc;
     *ret_identity = (struct oidc_token_identity){
         .subject = arena_text(arena, span_text(oidc_member(payload, "sub")))};
     return oidc_check_payload(payload, terms, claims) &&
@@ -297,4 +326,40 @@ bool oidc_token_finish(struct span userinfo, const struct oidc_token_terms *term
                                  claims);
     return !email[0] || strcasecmp(email, claims->user) == 0 ||
            oidc_refuse_email("UserInfo verifies another address", claims);
+}
+
+/* ---- Logout tokens ---------------------------------------------------------------------- */
+
+/* Providers that predate the errata of the specification send no exp. */
+static bool oidc_read_logout(const json_t *payload, const struct oidc_token_terms *terms,
+                             struct oidc_token_logout *logout, struct sso_claims *claims)
+{
+    const json_t *issued = json_object_get(payload, "iat"),
+                 *exp = json_object_get(payload, "exp");
+    const double end = json_number_value(issued) + OIDC_TOKEN_LOGOUT_AGE_MAX_S;
+    if (!json_is_object(json_object_get(json_object_get(payload, "events"), OIDC_LOGOUT_EVENT)))
+        return sso_claims_refuse(claims, "the token has no back-channel logout event");
+    if (json_object_get(payload, "nonce"))
+        return sso_claims_refuse(claims, "the logout token has a nonce");
+    if (!json_is_number(issued) || !oidc_member(payload, "jti")[0])
+        return sso_claims_refuse(claims, "the logout token lacks iat or jti");
+    if (!oidc_check_common(payload, terms, "logout",
+                           exp ? MIN(json_number_value(exp), end) : end, claims))
+        return false;
+    oidc_read_login(payload, terms, claims);
+    sso_claims_make_id(terms->issuer, "jti", oidc_member(payload, "jti"), logout->id);
+    logout->keep_until_s = (uint64_t)MAX(end, 0) + OIDC_LOGOUT_MARGIN_S;
+    return claims->session[0] || claims->subject[0] ||
+           sso_claims_refuse(claims, "the logout token has neither sid nor sub");
+}
+
+int oidc_token_verify_logout(struct span token, struct span key_set,
+                             const struct oidc_token_terms *terms,
+                             struct oidc_token_logout *ret_logout, struct sso_claims *claims)
+{
+    json_auto_t *payload = NULL;
+    const int rc = oidc_open(token, key_set, "logout", &payload, claims);
+    if (rc < 0)
+        return rc;
+    return oidc_read_logout(payload, terms, ret_logout, claims) ? 0 : ERR_INVALID;
 }

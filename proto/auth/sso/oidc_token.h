@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Validates an ID token (OpenID Connect Core 1.0, 3.1.3.7) and a UserInfo response (5.3.2).
+/* Validates an ID token (OpenID Connect Core 1.0, 3.1.3.7) and a UserInfo response (5.3.2), and
+ * a logout token (OpenID Connect Back-Channel Logout 1.0, 2.6).
  *
  * Only RSA and ECDSA signatures by a key of the provider's JWK set are accepted. Keys and URLs
  * in the token's own header are ignored. Pure. */
@@ -10,7 +11,7 @@
 #include "base/util/arena.h"
 #include "proto/auth/sso/sso_claims.h"
 
-enum { OIDC_TOKEN_SIZE_MAX = 65536 };
+enum { OIDC_TOKEN_SIZE_MAX = 65536, OIDC_TOKEN_LOGOUT_AGE_MAX_S = 600 };
 
 /* When the claim email may select a user. The signals are email_verified and Entra ID's
  * xms_edov. */
@@ -48,3 +49,14 @@ int oidc_token_verify(struct span token, struct span key_set,
  * there is none. Returns true with claims->user set, or false with claims->refusal set. */
 bool oidc_token_finish(struct span userinfo, const struct oidc_token_terms *terms,
                        const struct oidc_token_identity *identity, struct sso_claims *claims);
+
+struct oidc_token_logout {
+    char id[SSO_CLAIMS_ID_SIZE]; /* of its jti, which the caller must accept only once */
+    uint64_t keep_until_s;       /* from then on, its age alone refuses the token */
+};
+
+/* Returns like oidc_token_verify(). Sets claims->session, claims->subject or both. Of the
+ * terms, it needs only the issuer, the client ID and the times. */
+int oidc_token_verify_logout(struct span token, struct span key_set,
+                             const struct oidc_token_terms *terms,
+                             struct oidc_token_logout *ret_logout, struct sso_claims *claims);

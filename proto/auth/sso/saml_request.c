@@ -6,10 +6,12 @@
 #include <openssl/rsa.h>
 #include <time.h>
 
+#include "base/util/arena.h"
 #include "base/util/base64.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/utc_time.h"
+#include "base/util/word_list.h"
 #include "proto/auth/sso/saml_metadata.h"
 #include "proto/http/http_params.h"
 #include "proto/xml/xml_builder.h"
@@ -88,6 +90,18 @@ static bool saml_request_sign(const char *pem, struct strbuf *query)
     return is_signed;
 }
 
+static void saml_request_add_contexts(struct xml_builder *b, struct span rest)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    struct span name = word_list_next(&rest);
+    if (name.size == 0)
+        return;
+    xml_builder_open(b, "samlp:RequestedAuthnContext");
+    for (; name.size > 0; name = word_list_next(&rest))
+        xml_builder_leaf(b, "saml:AuthnContextClassRef", arena_text(&arena, name));
+    xml_builder_close(b);
+}
+
 int saml_request_write_url(const struct saml_request *request, struct strbuf *out)
 {
     CLEANUP(xml_builder_done) struct xml_builder b = {0};
@@ -103,7 +117,10 @@ int saml_request_write_url(const struct saml_request *request, struct strbuf *ou
     xml_builder_attr(&b, "Destination", span_text(request->login_url));
     xml_builder_attr(&b, "AssertionConsumerServiceURL", span_text(request->consumer_url));
     xml_builder_attr(&b, "ProtocolBinding", SPAN(SAML_METADATA_POST));
+    if (request->is_forced)
+        xml_builder_attr(&b, "ForceAuthn", SPAN("true"));
     xml_builder_leaf(&b, "saml:Issuer", request->entity_id);
+    saml_request_add_contexts(&b, span_text(request->contexts));
     saml_request_add_deflated(&query, xml_builder_finish(&b));
     strbuf_add_text(&query, "&RelayState=");
     http_params_encode(&query, span_text(request->id));

@@ -16,6 +16,8 @@ struct saml_request {
     const char *login_url;    /* of the identity provider */
     const char *consumer_url; /* where the provider sends the response */
     const char *key;          /* PEM */
+    const char *contexts;     /* the acceptable classes, separated by spaces; NULL or "": any */
+    bool is_forced;           /* ForceAuthn */
     int64_t now_s;
 };
 

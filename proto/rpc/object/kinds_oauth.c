@@ -14,6 +14,8 @@ static const struct object_field client_fields[] = {
      "Whether it may get an access token in the redirect (response_type=token), as Cisco's "
      "clients do.",
      .flags = 0},
+    {"scopes", "The only interfaces that its tokens open; by default they open all.",
+     .choices = "xmpp|soap|uds", .count_max = 3, .option = "scope"},
     {"secret", "The client secret. A client without one is public and must use PKCE.",
      .flags = OBJECT_PASSWORD, .needed_with = "confidential"},
     {"verifier", "The hashed secret.", .flags = OBJECT_SECRET | OBJECT_READ_ONLY},

@@ -7,6 +7,8 @@
 #include "replication/apply/peer/apply_own_entry.h"
 #include "replication/apply/peer/apply_peer_accounts.h"
 #include "replication/apply/peer/apply_peer_users.h"
+#include "replication/apply/peer/apply_shared_object.h"
+#include "replication/raft/level.h"
 #include "replication/read/read_peer.h"
 
 enum { ENTRIES_ATTRIBUTES_SIZE = 300 }; /* about what is added to a user when it is sent */
@@ -78,8 +80,10 @@ size_t apply_compare_directory_repair(struct apply *a, uint64_t peer,
     Peering__DirectoryEntry *entry =
         apply_own_entry_at(a, entries_kind(repair), span_text((const char *)held->key.data));
     const bool is_user = repair->kind == PEERING__COMPARISON__KIND__USERS && !entry->is_removed;
-    (void)peer;
 
+    /* A peer that is new, or was restored, lacks the user's earlier revocations. */
+    if (is_user && apply_has_level(a, LEVEL_LOGIN_RULES))
+        apply_shared_object_send(a, peer, entry->address);
     repair->directory->entries[repair->directory->n_entries++] = entry;
     return peering__directory_entry__get_packed_size(entry) +
            (is_user ? ENTRIES_ATTRIBUTES_SIZE : 0);

@@ -34,7 +34,7 @@ function TestProgress({ provider, url }: { provider: string; url: string }) {
   );
 }
 
-function showRegistration({ entityId, metadata, redirectUris }: SsoMetadata) {
+function showRegistration({ entityId, metadata, redirectUris, logoutUris }: SsoMetadata) {
   const file = `data:application/samlmetadata+xml,${encodeURIComponent(metadata)}`;
   return (
     <>
@@ -46,6 +46,10 @@ function showRegistration({ entityId, metadata, redirectUris }: SsoMetadata) {
       </p>
       <p>{t("Redirect URIs for OpenID Connect")}</p>
       {redirectUris.map((uri) => (
+        <code class="token">{uri}</code>
+      ))}
+      <p>{t("URIs for its back-channel logout")}</p>
+      {logoutUris.map((uri) => (
         <code class="token">{uri}</code>
       ))}
     </>

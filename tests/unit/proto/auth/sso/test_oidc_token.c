@@ -152,10 +152,88 @@ static void google_has_two_issuers_and_a_hosted_domain(void **state)
     cjose_jwk_release(key);
 }
 
+static void the_login_is_read(void **state)
+{
+    static const struct {
+        const char *name, *payload, *acr, *amr;
+        int64_t time_s;
+    } rows[] = {
+        {"nothing", TOKEN(MAIL YES), "", "", 0},
+        {"all", TOKEN(MAIL YES ",\"auth_time\":900,\"acr\":\"2\",\"amr\":[\"pwd\",\"otp\"]"),
+         "2", "pwd otp", 900},
+        {"a time in the future", TOKEN(MAIL YES ",\"auth_time\":1e30"), "", "", 1000},
+        {"a negative time", TOKEN(MAIL YES ",\"auth_time\":-5"), "", "", 0},
+        {"no method hides in another", TOKEN(MAIL YES ",\"amr\":[\"no otp\",7,\"pwd\"]"), "",
+         "pwd", 0},
+    };
+    const struct oidc_token_terms terms = {"i", "c", "n", "email", .now_s = 1000};
+    cjose_jwk_t *key = cjose_jwk_create_EC_random(CJOSE_JWK_EC_P_256, NULL);
+    (void)state;
+    for (size_t i = 0; i < COUNT_OF(rows); i++) {
+        struct sso_claims claims = {0};
+        if (!log_in(key, "ES256", rows[i].payload, NULL, &terms, &claims) ||
+            strcmp(claims.acr, rows[i].acr) != 0 || strcmp(claims.amr, rows[i].amr) != 0 ||
+            claims.auth_time_s != rows[i].time_s)
+            fail_msg("%s: %s, %s, %s", rows[i].name, claims.acr, claims.amr, claims.refusal);
+    }
+    cjose_jwk_release(key);
+}
+
+static void logout_tokens_are_checked(void **state)
+{
+#define EVENT     ",\"events\":{\"http://schemas.openid.net/event/backchannel-logout\":{}}"
+#define LOGOUT(x) "{\"iss\":\"i\",\"aud\":\"c\",\"jti\":\"j\"" x "}"
+#define SID       ",\"sid\":\"a\""
+#define NOW       ",\"iat\":1000"
+    static const struct {
+        const char *name, *payload, *refusal;
+    } rows[] = {
+        {"a session", LOGOUT(EVENT NOW SID ",\"exp\":1100"), ""},
+        {"a subject, without exp", LOGOUT(EVENT NOW ",\"sub\":\"s\""), ""},
+        {"nobody", LOGOUT(EVENT NOW), "neither sid nor sub"},
+        {"an ID token", LOGOUT(NOW SID), "no back-channel logout event"},
+        {"a nonce", LOGOUT(EVENT NOW SID ",\"nonce\":\"n\""), "has a nonce"},
+        {"no iat", LOGOUT(EVENT SID), "lacks iat or jti"},
+        {"no jti", "{\"iss\":\"i\",\"aud\":\"c\"" EVENT NOW SID "}", "lacks iat or jti"},
+        {"expired", LOGOUT(EVENT SID ",\"iat\":900,\"exp\":940"), "expired"},
+        {"the oldest", LOGOUT(EVENT SID ",\"iat\":341"), ""},
+        {"too old for its exp", LOGOUT(EVENT SID ",\"iat\":340,\"exp\":9000"), "expired"},
+        {"from the future", LOGOUT(EVENT SID ",\"iat\":1061"), "not valid yet"},
+        {"another client", "{\"iss\":\"i\",\"aud\":\"d\",\"jti\":\"j\"" EVENT NOW SID "}",
+         "wrong audience"},
+        {"another issuer", "{\"iss\":\"k\",\"aud\":\"c\",\"jti\":\"j\"" EVENT NOW SID "}",
+         "wrong issuer"},
+    };
+    const struct oidc_token_terms terms = {"i", "c", .now_s = 1000, .skew_s = 60};
+    cjose_jwk_t *key = cjose_jwk_create_EC_random(CJOSE_JWK_EC_P_256, NULL);
+    CLEANUP(mem_release) char *public = cjose_jwk_to_json(key, false, NULL);
+    CLEANUP(strbuf_done) struct strbuf set = {0};
+    json_auto_t *header = json_pack("{s:s}", "alg", "ES256");
+    (void)state;
+    strbuf_printf(&set, "{\"keys\":[%s]}", public);
+    for (size_t i = 0; i < COUNT_OF(rows); i++) {
+        const char *payload = rows[i].payload, *token = NULL;
+        cjose_jws_t *jws =
+            cjose_jws_sign(key, header, (const uint8_t *)payload, strlen(payload), NULL);
+        struct sso_claims claims = {0};
+        struct oidc_token_logout logout;
+        assert_true(cjose_jws_export(jws, &token, NULL));
+        const int rc = oidc_token_verify_logout(span_text(token), strbuf_span(&set), &terms,
+                                                &logout, &claims);
+        cjose_jws_release(jws);
+        if ((rc == 0) != !rows[i].refusal[0] || !strstr(claims.refusal, rows[i].refusal) ||
+            (rc == 0 && logout.keep_until_s <= 1000))
+            fail_msg("%s: %s", rows[i].name, claims.refusal);
+    }
+    cjose_jwk_release(key);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(id_tokens_are_checked),
+        cmocka_unit_test(the_login_is_read),
+        cmocka_unit_test(logout_tokens_are_checked),
         cmocka_unit_test(an_email_claim_needs_a_positive_signal),
         cmocka_unit_test(google_has_two_issuers_and_a_hosted_domain),
     };
