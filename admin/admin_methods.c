@@ -46,6 +46,7 @@
 #include "admin/users/admin_announcement.h"
 #include "admin/users/admin_archive.h"
 #include "admin/users/admin_deletion.h"
+#include "admin/users/admin_device_password.h"
 #include "admin/users/admin_import.h"
 #include "admin/users/admin_logins.h"
 #include "admin/users/admin_message.h"
@@ -111,6 +112,7 @@ static const struct services_module *const modules[] = {
     &admin_room_module,
     &room_check_module,
     &admin_sessions_module,
+    &admin_device_password_module,
     &admin_setting_module,
     &admin_check_module,
     &admin_probe_module,

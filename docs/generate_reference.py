@@ -47,7 +47,7 @@ API_TASKS = {
     "Rooms and messages": "Room Message Webhook Announcement PushSettings PushApp PushDevice",
     "LDAP directories": "LdapSystem LdapDirectory LdapFilter LdapAuthentication Ldap",
     "Logins and credentials": "Auth ApiToken SecondFactor AdminCertificate AppUser Login Oauth "
-                              "OauthClient SingleSignOn IdentityProvider Sso",
+                              "OauthClient SingleSignOn IdentityProvider Sso DevicePassword",
     "Archives and compliance": "Archive Retention Compliance Feed AuditRecord AuditSyslog",
     "Backup and restore": "BackupSchedule ScheduledBackup Backup Restore PartialRestore Deletion",
     "Nodes and settings": "Cluster Node Group GroupDescription Setting Authority Time "

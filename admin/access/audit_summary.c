@@ -207,6 +207,13 @@ static const struct summary_row summary_rows[] = {
      " the backup schedule[ {schedule}]"},
     {"ScheduledBackupService/Verify", NULL, "start", "started",
      " a verification of the backup schedule[ {schedule}]"},
+    {"DevicePasswordService/List", NULL, "list", "listed",
+     " the device passwords[ of {@user}]"},
+    {"DevicePasswordService/Revoke", "all", "revoke", "revoked",
+     " all device passwords[ of {@user}]"},
+    {"DevicePasswordService/Revoke", NULL, "revoke", "revoked",
+     " the device password[ {id}][ of {@user}]"},
+    {"SsoService/ListLockouts", NULL, "list", "listed", " whom single sign-on only locks out"},
     {"SessionService/End", "revoke", "revoke", "revoked",
      " the sessions and tokens[ of {@user}][ at {resource}]"},
     {"SessionService/End", NULL, "end", "ended", " the sessions[ of {@user}][ at {resource}]"},
@@ -241,6 +248,8 @@ static const struct summary_row summary_rows[] = {
     {"UserService/SetPassword", NULL, "set", "set", " the password[ of {@user}]"},
     {"UserService/SetRole", NULL, "set", "set", " the role[ of {@user}][ to {role}]"},
     {"UserService/Trace", NULL, "trace", "traced", " the messages[ of {subject}]"},
+    {"XMPP/createDevicePassword", NULL, "make", "made", " a device password[ for {@}]"},
+    {"XMPP/revokeDevicePassword", NULL, "revoke", "revoked", " a device password[ of {@}]"},
     {"XMPP/changePassword", NULL, "change", "changed", " the password[ of {@}]"},
 };
 

@@ -50,6 +50,7 @@
 #include "admin/cli/users/cli_contact.h"
 #include "admin/cli/users/cli_contact_group.h"
 #include "admin/cli/users/cli_deleted.h"
+#include "admin/cli/users/cli_device.h"
 #include "admin/cli/users/cli_presence.h"
 #include "admin/cli/users/cli_session.h"
 #include "admin/cli/users/cli_team.h"
@@ -95,7 +96,7 @@ static struct cli_verb_table verbs_collect(struct arena *arena)
         cli_ils_verbs,        cli_pws_verbs,           cli_restored_verbs,
         cli_schedule_verbs,   cli_diag_verbs,          cli_setup_verbs,
         cli_compliance_verbs, cli_clock_verbs,         cli_authority_verbs,
-        cli_recommend_verbs};
+        cli_recommend_verbs,  cli_device_verbs};
     const size_t table_count = COUNT_OF(tables);
     size_t max = 0, count = 0;
 

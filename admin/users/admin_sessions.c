@@ -17,7 +17,9 @@
 #include "cluster/services/push/push_device.h"
 #include "presenced/admin/v1/admin.rpc.h"
 #include "replication/raft/command.h"
+#include "replication/raft/level.h"
 #include "replication/read/read.h"
+#include "replication/read/read_node.h"
 #include "replication/replica.h"
 
 enum { SESSIONS_DEADLINE_MS = 1000 }; /* the list is useful without other nodes' details */
@@ -348,7 +350,11 @@ static void session_tokens_gone(struct rpc_call *call, const Store__Result *resu
 static void session_revoke_tokens(struct rpc_call *call, const char *user)
 {
     Store__TokensRevoke body = STORE__TOKENS_REVOKE__INIT;
+    const struct session_ending *ending = call->user;
     body.user = UNCONST(user);
+    if (ending->resource &&
+        read_node_has_level(services_context_view(call), LEVEL_DEVICE_PASSWORDS))
+        body.resource = UNCONST(ending->resource);
     services_propose(call, STORE_COMMAND(TOKENS_REVOKE, tokens_revoke, &body),
                      session_tokens_gone);
 }

@@ -250,8 +250,11 @@ verbs, _COMMAND_ *--help* a command's options, and *--help-all* every command.
 
 *session end* _USER_[/_RESOURCE_] [--revoke] [--yes]
 	End a user's XMPP sessions and SIP registrations, subscriptions and publications. *--revoke*
-	also revokes FAST and OAuth tokens, SOAP session keys, console sessions and push
-	registrations. A device that has stored a password can log in again until that is changed.
+	also revokes FAST and OAuth tokens, SOAP session keys, console sessions, device passwords and push
+	registrations. A device that has stored the user's password can log in again until that is changed.
+
+*device-password list* _USER_, *device-password revoke* _USER_ _ID_|all [--yes]
+	List a user's device passwords, or end them with their sessions.
 
 *sip registrations*|*subscriptions*|*publications* [_USER_]
 	List the cluster's registered SIP contacts, SIP subscriptions or published presence.
@@ -448,6 +451,9 @@ and *update*.
 
 *sso metadata* [--renew], *sso redirect-uris*, *sso logout-uris*
 	Print what to register at a SAML or an OpenID Connect provider.
+
+*sso lockouts*
+	List who loses a way to log in with *sso update --only*.
 
 *pws sessions*|*endpoints*|*subscriptions* [_NAME_], *pws logout* _APPLICATION_ [_USER_]
 	List the state of the Presence Web Service, or end an application's sessions.

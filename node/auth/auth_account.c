@@ -34,6 +34,7 @@ static int account_of_user(const struct statedb_view *view, const Admin__EndUser
         .credentials_index = row->credentials_index,
         .blocker = login_reason_of_entry(user),
         .is_disabled = grant_is_disabled(view, span_text(user->address), row),
+        .has_device_passwords = row->device_passwords.len > 0,
         .is_im_enabled = user->home_cluster && user->im_enabled,
         .uses_ldap =
             user->ldap_directory[0] && ldap_auth_is_enabled(view, user->ldap_directory)};

@@ -28,8 +28,9 @@ struct auth_account {
     uint64_t credentials_index;      /* changes with the password */
     enum login_reason blocker;       /* of an end user: login_reason_of_entry() */
     bool is_disabled;
-    bool is_im_enabled;      /* of an application user: has the role presence-api */
-    bool has_axl_role;       /* of an application user */
+    bool is_im_enabled; /* of an application user: has the role presence-api */
+    bool has_axl_role;  /* of an application user */
+    bool has_device_passwords;
     bool uses_ldap;          /* the password is checked by an LDAP bind */
     unsigned verifier_kinds; /* SCRAM_VERIFIER_BIT()s; none if uses_ldap */
     struct scram_verifier verifiers[SCRAM_VERIFIER_KINDS]; /* at index kind - 1 */

@@ -7,12 +7,15 @@
 #include "base/util/container_of.h"
 #include "base/util/mem.h"
 #include "cluster/services/config/cluster_settings.h"
+#include "cluster/services/credential/credential_policy.h"
 #include "cluster/services/grant/grant_revocation.h"
 #include "cluster/services/ils/ils_directory.h"
+#include "node/auth/auth_device.h"
 #include "node/auth/auth_penalty.h"
 #include "node/auth/auth_state.h"
 #include "node/auth/fake_verifier.h"
 #include "node/auth/verifier_upgrade.h"
+#include "proto/auth/device_secret.h"
 #include "replication/replica.h"
 
 enum { PASSWORD_DELAY_MAX_MS = 5000 }; /* a request that would wait longer is refused */
@@ -49,6 +52,25 @@ static bool password_refer_by_ils(struct auth_check *check)
     return true;
 }
 
+/* What the policy says of a user's own or directory password. The rules for all accounts have
+ * been applied before. */
+static enum login_reason password_policy(const struct auth_check *check, const char *account)
+{
+    const struct credential_policy_use use = {CREDENTIAL_PASSWORD, .account = account};
+    return check->request.method == AUTH_PASSWORD
+               ? credential_policy_check(replica_view(check->service->shared->replica), use)
+                     .reason
+               : LOGIN_REASON_NONE;
+}
+
+/* The text is the same for all names, so it does not reveal the recovery accounts. */
+static const char *password_failure_text(const struct auth_check *check)
+{
+    return password_policy(check, "")
+               ? "The user name or password is wrong, or the account must use single sign-on"
+               : "The user name or password is wrong";
+}
+
 static void password_finish(struct auth_check *check, bool is_right)
 {
     struct auth_service *s = check->service;
@@ -58,10 +80,11 @@ static void password_finish(struct auth_check *check, bool is_right)
     if (!check->has_account && password_refer_by_ils(check))
         return;
     const struct auth_account *account = check->has_account ? &check->token.account : NULL;
+    const enum login_reason reason =
+        account && check->failure ? check->failure : auth_account_password_failure(account, 0);
     auth_service_finish(check, is_right ? AUTH_ACCEPTED : AUTH_REFUSED,
-                        is_right ? LOGIN_REASON_NONE
-                                 : auth_account_password_failure(account, 0),
-                        "The user name or password is wrong");
+                        is_right ? LOGIN_REASON_NONE : reason,
+                        is_right ? "" : password_failure_text(check));
 }
 
 static void password_checked(struct auth_check *check, bool is_right)
@@ -143,14 +166,36 @@ uint64_t auth_password_cache_index(const struct auth_check *check)
     return MAX(check->token.account.credentials_index, revoked);
 }
 
+static void password_verify_device(struct auth_check *check)
+{
+    check->failure = LOGIN_REASON_DEVICE_PASSWORD;
+    if (auth_device_match(replica_view(check->service->shared->replica), &check->token.account,
+                          check->request.secret, &check->device_password) < 0)
+        auth_service_finish(check, AUTH_UNAVAILABLE, LOGIN_REASON_UNAVAILABLE,
+                            "The store cannot be read");
+    else
+        password_finish(check, check->device_password != 0);
+}
+
 static void password_verify(struct wheel_timer *timer, void *arg)
 {
     struct auth_check *check = arg;
     struct auth_service *s = check->service;
-    const struct auth_account *account = &check->token.account;
+    struct auth_account *account = &check->token.account;
     (void)timer;
     if (auth_service_refer_home(check, check->request.name))
         return;
+    if (check->request.method == AUTH_PASSWORD &&
+        device_secret_has_prefix(check->request.secret)) {
+        password_verify_device(check);
+        return;
+    }
+    check->failure = password_policy(check, account->name);
+    if (check->failure) { /* it fails like an unknown name, and takes as long */
+        account->verifier_kinds = 0;
+        password_hash(check);
+        return;
+    }
     /* A local password can only change with its credentials index. */
     check->cache_index =
         account->uses_ldap ? auth_password_cache_index(check) : account->credentials_index;

@@ -262,6 +262,17 @@ void auth_penalty_succeeded(struct auth_penalty *g, struct span account,
     rwlock_leave(&g->lock);
 }
 
+void auth_penalty_recognize(struct auth_penalty *g, struct span account,
+                            const struct sockaddr_storage *peer, uint64_t now_ms)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+    bool is_exempt = false;
+    rwlock_write(&g->lock);
+    guess_keys(g, account, peer, &key, &is_exempt);
+    guess_touch(g, strbuf_span(&key), now_ms)->succeeded_ms = now_ms ? now_ms : 1;
+    rwlock_leave(&g->lock);
+}
+
 /* Fills in the row for its address. False if the next failure there would cost no delay. */
 static bool guess_describe(struct auth_penalty *g, struct span key, uint64_t now_ms,
                            struct auth_penalty_row *row)

@@ -63,6 +63,11 @@ bool auth_penalty_may_refer(struct auth_penalty *g, struct span account,
                             const struct sockaddr_storage *peer, unsigned most,
                             uint64_t now_ms);
 
+/* After a login by device password: the account is known at this address, but its failures
+ * there still count. Otherwise the holder could guess the user's password without limit. */
+void auth_penalty_recognize(struct auth_penalty *g, struct span account,
+                            const struct sockaddr_storage *peer, uint64_t now_ms);
+
 /* What delays an account's logins from one address. */
 struct auth_penalty_row {
     uint8_t address[16]; /* as cidr_address(); for IPv6 the network */

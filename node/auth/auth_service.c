@@ -5,10 +5,11 @@
 #include "base/util/cleanup.h"
 #include "base/util/container_of.h"
 #include "base/util/mem.h"
-#include "cluster/services/edge/edge_policy.h"
+#include "cluster/services/credential/credential_policy.h"
 #include "node/auth/auth_state.h"
 #include "node/auth/credentials.h"
 #include "node/auth/single_use.h"
+#include "proto/auth/device_secret.h"
 #include "proto/http/http_params.h"
 #include "replication/replica.h"
 
@@ -141,6 +142,7 @@ void auth_service_finish(struct auth_check *check, enum auth_verdict verdict,
                                              .user = account->name,
                                              .credentials_index = account->credentials_index,
                                              .account = account,
+                                             .device_password = check->device_password,
                                              .claims = is_token ? &check->token.claims : NULL};
     if (check->result.verdict == AUTH_DISABLED)
         reason = account->blocker ? account->blocker : LOGIN_REASON_DISABLED;
@@ -204,19 +206,26 @@ static struct auth_check *auth_check_new(struct auth_service *s,
     return check;
 }
 
-/* Why the remote access policy forbids the request, or NULL. The secret is not checked, so the
+/* Why the request is forbidden for every account, or NULL. The secret is not checked, so the
  * refusal reveals nothing about it. */
-static const char *auth_edge_refusal(const struct auth_request *request)
+static const char *auth_general_refusal(const struct auth_service *service,
+                                        const struct auth_request *request)
 {
-    const struct sockaddr_storage *peer = request->peer;
-    if (request->method == AUTH_APPLICATION && edge_policy_has(peer, EDGE_OUTSIDE))
-        return "Application users cannot log in from outside";
-    if (request->method == AUTH_PASSWORD &&
-        edge_policy_has(peer, request->is_oauth_login ? EDGE_NO_FORM : EDGE_NO_PASSWORD))
-        return "Passwords are not accepted from outside";
-    if (request->method == AUTH_BEARER && edge_policy_has(peer, EDGE_NO_TOKEN))
-        return "OAuth tokens are not accepted from outside";
-    return NULL;
+    struct credential_policy_use use = {
+        .place = request->is_oauth_login ? CREDENTIAL_AT_OAUTH_LOGIN : CREDENTIAL_AT_SERVICE,
+        .peer = request->xmpp_peer ? request->xmpp_peer : request->peer};
+    if (request->xmpp_peer)
+        use.place = CREDENTIAL_AT_CHAT;
+    if (request->method == AUTH_PASSWORD)
+        use.kind = device_secret_has_prefix(request->secret) ? CREDENTIAL_DEVICE_PASSWORD
+                                                             : CREDENTIAL_PASSWORD;
+    else if (request->method == AUTH_BEARER)
+        use.kind = CREDENTIAL_ACCESS_TOKEN;
+    else if (request->method == AUTH_APPLICATION)
+        use.kind = CREDENTIAL_APPLICATION;
+    else
+        return NULL;
+    return credential_policy_check(replica_view(service->shared->replica), use).text;
 }
 
 struct auth_check *auth_service_check(struct auth_service *service,
@@ -225,7 +234,7 @@ struct auth_check *auth_service_check(struct auth_service *service,
 {
     struct auth_check *check = auth_check_new(service, request, done, arg);
     const bool is_token = request->method == AUTH_BEARER || request->method == AUTH_ONE_TIME;
-    const char *forbidden = auth_edge_refusal(request);
+    const char *forbidden = auth_general_refusal(service, request);
     check->request.name = arena_copy(&check->arena, span_first(request->name, AUTH_NAME_MAX));
     if (!is_token && request->name.size && (forbidden || request->secret.size == 0))
         (void)auth_password_find_account(check); /* for the event */

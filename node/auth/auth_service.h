@@ -5,6 +5,8 @@
  * and LDAP authentication is on, else against the stored verifier. Tokens are verified locally
  * with the replicated keys, so they need neither a quorum nor the directory.
  *
+ * credential_policy.h decides which credentials a front end may accept.
+ *
  * Failed passwords are throttled by one table per node (auth_penalty.h), whichever interface
  * they come through. Empty passwords and disabled users are always refused. The outcome
  * is reported as a login event if the request names a protocol.
@@ -50,9 +52,10 @@ struct auth_request { /* copied by auth_service_check() */
     /* User ID, directory URI, mail or IM address. Optional with a token; if given, it must name
      * the token's user. */
     struct span name;
-    struct span secret;                  /* password or token */
-    const struct sockaddr_storage *peer; /* NULL: the caller does the throttling */
-    bool needs_im;                       /* refuse users who are not enabled for IM */
+    struct span secret;                       /* password or token */
+    const struct sockaddr_storage *peer;      /* NULL: the caller does the throttling */
+    bool needs_im;                            /* refuse users who are not enabled for IM */
+    const struct sockaddr_storage *xmpp_peer; /* set for XMPP, whose peer is NULL; borrowed */
     bool is_address; /* name is a prepared bare IM address; try no other interpretation */
     bool hides_home; /* only a genuine token leads to the home of the name */
     /* With AUTH_ONE_TIME: secret is the code of a console login, and name its PKCE verifier. */
@@ -79,6 +82,7 @@ struct auth_result { /* borrowed for the callback */
     uint64_t credentials_index;         /* of an end user; changes with the password */
     const struct auth_account *account; /* if accepted (auth_account.h) */
     const struct jwt_claims *claims;    /* of an accepted token, else NULL */
+    uint64_t device_password;           /* the ID of an accepted one, else 0 */
     /* Set if the user must log in at a peer. The verdict is then AUTH_REFUSED, or
      * AUTH_UNAVAILABLE while that peer is unreachable. */
     const struct directory_home *home;

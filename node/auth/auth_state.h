@@ -46,6 +46,8 @@ struct auth_check {
     struct wheel_timer timer;
     struct auth_token token; /* token.account is the account of a password check too */
     bool has_account;
+    enum login_reason failure; /* of a password that does not match; NONE: the usual one */
+    uint64_t device_password;  /* the ID of the one that has matched */
     struct directory_home home;
     struct span key;      /* of the account, for the throttle and the caches */
     uint64_t cache_index; /* auth_password_cache_index() when the check began */

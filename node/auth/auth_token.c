@@ -8,6 +8,7 @@
 #include "base/util/hashmap.h"
 #include "base/util/hex.h"
 #include "base/util/mem.h"
+#include "cluster/services/credential/credential_policy.h"
 #include "cluster/services/grant/grant_revocation.h"
 #include "cluster/services/oauth/oauth_keys.h"
 #include "cluster/services/oauth/oauth_rule.h"
@@ -165,7 +166,8 @@ static int token_check_grant(const struct token_check *check)
     struct grant grant = {
         .kind = GRANT_TOKEN,
         .user = is_application ? SPAN_NONE : span_text(account->name),
-        .stamp = {check->is_foreign ? 0 : claims->credentials_index, claims->login_ms},
+        .stamp = {.credentials_index = check->is_foreign ? 0 : claims->credentials_index,
+                  .login_ms = claims->login_ms},
         /* iat is rounded down, so without iat_ms the login may give the later time. */
         .issued_ms = claims->issued_ms ? claims->issued_ms : claims->issued_s * 1000,
         .ids = {claims->id, claims->parent_id, claims->origin_id},
@@ -256,6 +258,16 @@ static enum auth_verdict token_check_login(struct token_check *check)
                : token_verdict(check, AUTH_REFUSED, LOGIN_REASON_NOT_ALLOWED, text);
 }
 
+/* A Unified CM does not tell how its user has logged in, so its tokens count as single sign-on.
+ * An application needs no password of the user. */
+static bool token_is_from_password(const struct token_check *check)
+{
+    const struct jwt_claims *claims = &check->token->claims;
+    return check->type != JWT_TOKEN_APP_SESSION && check->type != JWT_TOKEN_CONSOLE_CODE &&
+           !claims->provider[0] && !claims->application[0] &&
+           strcmp(claims->source_key, AUTH_TOKEN_SOURCE_UDS) != 0;
+}
+
 static enum auth_verdict token_check_subject(struct token_check *check)
 {
     check->store_rc = token_find_subject(check);
@@ -276,6 +288,14 @@ static enum auth_verdict token_check_subject(struct token_check *check)
     if (state != GRANT_VALID || !token_has_origin(check))
         return token_verdict(check, AUTH_REFUSED, LOGIN_REASON_TOKEN_REVOKED,
                              "The token has been revoked");
+    if (token_is_from_password(check)) {
+        const struct credential_policy_use use = {CREDENTIAL_PASSWORD_TOKEN,
+                                                  .account = check->token->account.name};
+        const struct credential_policy_refusal refusal =
+            credential_policy_check(check->view, use);
+        if (refusal.reason)
+            return token_verdict(check, AUTH_REFUSED, refusal.reason, refusal.text);
+    }
     return token_check_login(check);
 }
 
@@ -359,6 +379,7 @@ struct jwt_claims auth_token_derive_claims(const struct auth_account *account,
     claims.login = parent->login;
     claims.limit = parent->limit;
     claims.client_id = parent->client_id;
+    claims.provider = parent->provider;
     claims.source_key = parent->source_key;
     claims.source_cluster = parent->source_cluster;
     claims.application = parent->application;

@@ -6,20 +6,24 @@
 
 #include "base/event/loop.h"
 #include "base/sys/entropy.h"
+#include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "base/util/container_of.h"
 #include "base/util/mem.h"
 #include "cluster/services/config/cluster_settings.h"
+#include "cluster/services/credential/credential_policy.h"
 #include "cluster/services/directory/directory_domain.h"
 #include "cluster/services/directory/directory_home.h"
 #include "cluster/services/directory/directory_user.h"
 #include "cluster/services/oauth/oauth_keys.h"
+#include "node/auth/auth_device.h"
 #include "node/auth/auth_penalty.h"
 #include "node/auth/auth_state.h"
 #include "node/auth/fake_verifier.h"
 #include "node/auth/single_use.h"
 #include "proto/auth/verifier_record.h"
 #include "replication/read/read.h"
+#include "replication/read/read_device_password.h"
 #include "replication/replica.h"
 
 struct credentials_context {
@@ -199,6 +203,14 @@ bool credentials_is_alias(const struct sasl_exchange *x)
     return true;
 }
 
+bool credentials_takes_passwords(const struct credentials_context *context,
+                                 const struct sockaddr_storage *peer)
+{
+    const struct statedb_view *view = replica_view(context->shared->replica);
+    return credential_policy_allows_chat(view, CREDENTIAL_PASSWORD, peer, NULL) ||
+           credential_policy_allows_chat(view, CREDENTIAL_DEVICE_PASSWORD, peer, NULL);
+}
+
 void credentials_offer(const struct credentials_context *context,
                        struct sasl_exchange_offer *offer)
 {
@@ -210,6 +222,12 @@ void credentials_offer(const struct credentials_context *context,
     offer->has_plain = settings.auth_plain;
     offer->has_oauth = settings.oauth_enabled || oauth_keys_has_sources(view);
     offer->has_vtg = true;
+    offer->has_oauth &=
+        credential_policy_allows_chat(view, CREDENTIAL_ACCESS_TOKEN, offer->peer, NULL);
+    if (!credentials_takes_passwords(context, offer->peer)) {
+        offer->kinds = 0;
+        offer->has_plain = false;
+    }
     offer->resolve = credentials_resolve;
     offer->resolve_arg = context;
 }
@@ -253,6 +271,7 @@ static void check_authenticated(const struct auth_result *result, void *arg)
     const enum sasl_exchange_verdict verdict =
         verdicts[result->home ? AUTH_UNAVAILABLE : result->verdict];
     const char *reason = result->home ? "This is not the user's home cluster" : result->reason;
+    x->device_password = result->device_password;
     const enum sasl_exchange_action next =
         check->need == SASL_EXCHANGE_NEED_BEARER
             ? sasl_exchange_bearer(x, check->request_id, verdict, span_text(result->user),
@@ -281,10 +300,12 @@ const struct login_event *credentials_refusal(const struct credentials_context *
 
 static void check_secret(struct credentials_check *check)
 {
+    static const struct sockaddr_storage inside;
     const struct sasl_exchange *x = check->exchange;
     struct auth_request request = {.method = AUTH_PASSWORD,
                                    .name = check->user,
                                    .secret = strbuf_span(&x->password),
+                                   .xmpp_peer = x->offer.peer ? x->offer.peer : &inside,
                                    .needs_im = true,
                                    .is_address = true};
     if (check->need == SASL_EXCHANGE_NEED_BEARER)
@@ -295,14 +316,59 @@ static void check_secret(struct credentials_check *check)
         auth_service_check(check->context->auth, &request, check_authenticated, check);
 }
 
-/* SCRAM and EXTERNAL need only the account. The fake verifier is computed for every user, so
- * that an unknown user takes the same time. */
+static void check_accept_devices(struct sasl_exchange *x, const Store__DevicePasswords *list)
+{
+    CLEANUP(scram_verifier_wipe) struct scram_verifier verifier = {0};
+    const uint64_t now_us = monoclock_wall_us();
+
+    for (size_t i = 0; i < list->n_items; i++) {
+        const Store__DevicePassword *d = list->items[i];
+        if (read_device_password_is_active(d, now_us) &&
+            verifier_record_find(d->verifiers, d->n_verifiers, x->kind, &verifier) == 1)
+            scram_accept(&x->scram, &verifier, d->id);
+    }
+}
+
+/* The fake verifier is computed for every user, so that an unknown user takes the same time. A
+ * forbidden password keeps its salt, and gets the fake's keys. */
+static enum sasl_exchange_action check_challenge(const struct credentials_check *check,
+                                                 const struct auth_account *account,
+                                                 enum sasl_exchange_verdict verdict)
+{
+    const struct statedb_view *view = replica_view(check->context->shared->replica);
+    struct sasl_exchange *x = check->exchange;
+    const struct scram_verifier *stored = auth_account_verifier(account, x->kind);
+    CLEANUP(arena_wipe) struct arena arena = {0};
+    CLEANUP(scram_verifier_wipe) struct scram_verifier fake = {0}, own = {0};
+    Store__DevicePasswords *devices = NULL;
+    uint8_t nonce[SASL_EXCHANGE_NONCE_SIZE];
+
+    entropy_fill(nonce, sizeof(nonce));
+    if (fake_verifier_make(view, check->user, x->kind, &fake) < 0)
+        verdict = SASL_EXCHANGE_UNAVAILABLE;
+    own = stored ? *stored : fake;
+    if (!credential_policy_allows_chat(view, CREDENTIAL_PASSWORD, x->offer.peer, account->name))
+        memcpy(own.stored_key, fake.stored_key, sizeof(own.stored_key));
+    if (account->has_device_passwords &&
+        credential_policy_allows_chat(view, CREDENTIAL_DEVICE_PASSWORD, x->offer.peer,
+                                      account->name)) {
+        if (read_device_password_load(view, check->user, &arena, &devices) < 0)
+            verdict = SASL_EXCHANGE_UNAVAILABLE;
+        auth_device_take_salt(devices, &own);
+    }
+    const enum sasl_exchange_action next =
+        sasl_exchange_credentials(x, check->request_id, verdict, &own, nonce);
+    if (devices && next == SASL_EXCHANGE_CHALLENGE)
+        check_accept_devices(x, devices);
+    return next;
+}
+
+/* SCRAM and EXTERNAL need only the account. */
 static enum sasl_exchange_action check_account(const struct credentials_check *check)
 {
     const struct statedb_view *view = replica_view(check->context->shared->replica);
     struct sasl_exchange *x = check->exchange;
     CLEANUP(arena_wipe) struct arena arena = {0};
-    CLEANUP(scram_verifier_wipe) struct scram_verifier fake = {0};
     struct auth_account account = {0};
     const int rc = auth_account_find(view, AUTH_ACCOUNT_ADDRESS, check->user, &arena, &account);
     enum sasl_exchange_verdict verdict =
@@ -313,13 +379,7 @@ static enum sasl_exchange_action check_account(const struct credentials_check *c
         return sasl_exchange_verdict(x, check->request_id,
                                      rc == 0 ? SASL_EXCHANGE_WRONG : verdict);
 
-    uint8_t nonce[SASL_EXCHANGE_NONCE_SIZE];
-    const struct scram_verifier *stored = auth_account_verifier(&account, x->kind);
-    entropy_fill(nonce, sizeof(nonce));
-    if (fake_verifier_make(view, check->user, x->kind, &fake) < 0)
-        verdict = SASL_EXCHANGE_UNAVAILABLE;
-    return sasl_exchange_credentials(x, check->request_id, verdict, stored ? stored : &fake,
-                                     nonce);
+    return check_challenge(check, &account, verdict);
 }
 
 static void check_due(struct wheel_timer *timer, void *arg)

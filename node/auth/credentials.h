@@ -55,7 +55,12 @@ struct auth_service *credentials_auth(struct credentials_context *context);
 /* Call after the loop has ended, since answers may arrive until then. Accepts NULL. */
 void credentials_context_free(struct credentials_context *context);
 
-/* Fills in the mechanisms that are available for offer->domain, and the resolver of names. */
+/* Whether any password, or any FAST token, may be accepted from this address. */
+bool credentials_takes_passwords(const struct credentials_context *context,
+                                 const struct sockaddr_storage *peer);
+
+/* Fills in the mechanisms that are available for offer->domain and offer->peer, and the
+ * resolver of names. */
 void credentials_offer(const struct credentials_context *context,
                        struct sasl_exchange_offer *offer);
 

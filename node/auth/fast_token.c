@@ -13,12 +13,14 @@
 #include "base/util/list.h"
 #include "base/util/mem.h"
 #include "cluster/services/config/cluster_settings.h"
+#include "cluster/services/credential/credential_policy.h"
 #include "node/auth/auth_account.h"
 #include "proto/auth/user_agent.h"
 #include "replication/commit_send.h"
 #include "replication/raft/command.h"
 #include "replication/raft/read_index.h"
 #include "replication/read/read.h"
+#include "replication/read/read_device_password.h"
 #include "replication/read/read_node.h"
 #include "replication/replica.h"
 
@@ -47,6 +49,7 @@ struct token_call {
     char *user;
     uint8_t agent[USER_AGENT_KEY_SIZE];
     uint64_t count;
+    uint64_t device_password; /* of the token that the proof matches */
     bool is_invalidated, has_caught_up, is_old, uses_ldap;
     enum sasl_exchange_verdict verdict;
     uint8_t key[HASHED_TOKEN_KEY_SIZE];
@@ -152,6 +155,7 @@ static void token_finish(struct token_call *call)
     const fast_token_checked_fn checked = call->checked;
     void *const arg = call->arg;
     const bool is_old = call->is_old;
+    call->exchange->device_password = call->device_password;
     const enum sasl_exchange_action next =
         sasl_exchange_token(call->exchange, call->request_id, call->verdict, call->key);
     token_call_free(call);
@@ -218,11 +222,28 @@ static bool token_is_void(const struct token_call *call, const Store__Token *t)
            (ca && t->index < ca->index);
 }
 
+/* A token holds only while the password from which it comes would. */
+static bool token_is_allowed(const struct token_call *call, const Store__Token *t)
+{
+    const struct statedb_view *view = replica_view(call->tokens->replica);
+    const struct sockaddr_storage *peer = call->exchange->offer.peer;
+    CLEANUP(arena_wipe) struct arena arena = {0};
+    Store__DevicePasswords *list = NULL;
+
+    if (!t->device_password)
+        return credential_policy_allows_chat(view, CREDENTIAL_PASSWORD, peer, call->user);
+    return credential_policy_allows_chat(view, CREDENTIAL_DEVICE_PASSWORD, peer, call->user) &&
+           read_device_password_load(view, span_text(call->user), &arena, &list) == 0 &&
+           read_device_password_is_active(read_device_password_find(list, t->device_password),
+                                          monoclock_wall_us());
+}
+
 static bool token_fits(const struct token_call *call, const Store__Token *t)
 {
     return t && (int)t->mechanism == (int)call->exchange->token &&
            t->key.len == HASHED_TOKEN_KEY_SIZE &&
-           sasl_exchange_proves(call->exchange, t->key.data) && !token_is_void(call, t);
+           sasl_exchange_proves(call->exchange, t->key.data) && !token_is_void(call, t) &&
+           token_is_allowed(call, t);
 }
 
 bool fast_token_is_old(uint64_t created_us, uint64_t expires_us, uint64_t now_us)
@@ -236,6 +257,7 @@ static void token_judge(struct token_call *call, const Store__Token *t, bool is_
 {
     const uint64_t now_us = monoclock_wall_us();
     memcpy(call->key, t->key.data, sizeof(call->key));
+    call->device_password = t->device_password;
     call->is_old = fast_token_is_old(t->created_us, t->expires_us, now_us);
     if (t->expires_us <= now_us || (call->uses_ldap && t->created_us + TOKEN_LDAP_US <= now_us))
         token_decide(call, SASL_EXCHANGE_EXPIRED);
@@ -349,8 +371,8 @@ static void token_put(int rc, const Store__Result *result, void *arg)
 
 struct token_call *fast_token_issue(struct fast_token *tokens, struct span user,
                                     struct span agent, enum hashed_token_kind kind,
-                                    uint64_t credentials, fast_token_issued_fn issued,
-                                    void *arg)
+                                    uint64_t credentials, uint64_t device_password,
+                                    fast_token_issued_fn issued, void *arg)
 {
     struct token_call *call = token_call_new(tokens, user, agent, arg);
     uint8_t random[HASHED_TOKEN_RANDOM_SIZE];
@@ -369,6 +391,7 @@ struct token_call *fast_token_issue(struct fast_token *tokens, struct span user,
     put.key = token_bytes(call->key, sizeof(call->key));
     put.expires_us = call->grant.expires_us;
     put.credentials_index = credentials;
+    put.device_password = device_password;
     put.tokens_max = TOKEN_CLIENTS;
     commit_send(tokens->replica, tokens->loop, STORE_COMMAND(TOKEN_PUT, token_put, &put),
                 token_put, call);

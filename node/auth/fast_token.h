@@ -76,11 +76,12 @@ struct fast_token_grant {
 typedef void (*fast_token_issued_fn)(const struct fast_token_grant *grant, void *arg);
 
 /* Issues a token. credentials: their version when the user authenticated; if it has changed
- * since, no token is issued. */
+ * since, no token is issued. device_password: the ID of the one that the token ends with, or 0.
+ */
 struct token_call *fast_token_issue(struct fast_token *tokens, struct span user,
                                     struct span agent, enum hashed_token_kind kind,
-                                    uint64_t credentials, fast_token_issued_fn issued,
-                                    void *arg);
+                                    uint64_t credentials, uint64_t device_password,
+                                    fast_token_issued_fn issued, void *arg);
 
 /* Proposes to delete the tokens of one client, and awaits no result. agent: user_agent_key().
  * Needs no context, so call it on any loop. */

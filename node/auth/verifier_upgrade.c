@@ -74,8 +74,9 @@ void verifier_upgrade_start(struct auth_service *s, const struct auth_account *a
 {
     struct cluster_settings settings;
     const unsigned missing = SCRAM_VERIFIER_ALL & ~account->verifier_kinds;
-    if (missing == 0 || account->is_disabled || account->verifier_kinds == 0 ||
-        account->credentials_index == 0)
+    /* Device passwords have fixed the salts of the missing kinds. */
+    if (missing == 0 || account->has_device_passwords || account->is_disabled ||
+        account->verifier_kinds == 0 || account->credentials_index == 0)
         return;
     cluster_settings_get(&settings, replica_view(s->shared->replica));
     struct upgrade_job *job = mem_zeroed(1, sizeof(*job));

@@ -323,6 +323,9 @@ static void inbound_prepare(struct peering_inbound *s, struct inbound_op *op,
     const struct peering_context *c = s->context;
     const char *fault = peering_item_fault(op->item);
 
+    if (!fault && op->item->body_case == PEERING__ITEM__BODY_MOVE &&
+        !read_node_has_level(c->view, LEVEL_DEVICE_PASSWORDS))
+        op->item->move->device_passwords.len = 0; /* the user arrives without them */
     if (!fault && !read_node_has_level(c->view, LEVEL_PEER_FEATURES) &&
         (peering_item_needs_level(op->item, LEVEL_PEER_FEATURES) ||
          (!read_node_has_level(c->view, LEVEL_PEER_ROOMS) &&

@@ -340,6 +340,7 @@ static enum sasl_exchange_action exchange_begin(struct sasl_exchange *x,
     const bool was_idle = x->state == SASL_EXCHANGE_IDLE;
     exchange_reset(x);
     x->mechanism = NULL;
+    x->device_password = 0;
     strbuf_clear(&x->name);
     x->user = SPAN_NONE;
     x->user_domain = x->offer.domain;
@@ -393,6 +394,7 @@ static enum sasl_exchange_action finish_scram(struct sasl_exchange *x, struct sp
         return exchange_failed(x, (enum sasl_condition)rc, x->scram.why);
     if (x->is_account_disabled) /* revealed only after a correct proof */
         return exchange_failed(x, SASL_CONDITION_ACCOUNT_DISABLED, NULL);
+    x->device_password = x->scram.matched;
     base64_encode(&x->output, strbuf_span(&answer));
     return exchange_succeeded(x);
 }

@@ -32,6 +32,8 @@
 #define SASL_EXCHANGE_MECHANISMS_MAX 10
 #define SASL_EXCHANGE_NONCE_SIZE     18 /* random bytes */
 
+struct sockaddr_storage;
+
 /* What can be offered on this stream. Without TLS, no mechanism is offered. */
 struct sasl_exchange_offer {
     struct span domain; /* prepared; copied */
@@ -46,6 +48,7 @@ struct sasl_exchange_offer {
      * name is a local part, or a bare JID in this domain. */
     void (*resolve)(struct span name, struct span domain, struct strbuf *out, const void *arg);
     const void *resolve_arg;
+    const struct sockaddr_storage *peer; /* for whoever answers the requests; borrowed */
 };
 
 enum sasl_exchange_action {
@@ -106,6 +109,9 @@ struct sasl_exchange {
     bool is_guess;     /* this FAILURE was a wrong password or proof: count it */
     bool is_exhausted; /* this FAILURE was the last try: close the stream, policy-violation */
     bool is_vtg;       /* with NEED_BEARER: the token may be a one-time password */
+    /* With SUCCESS: the ID of the device password that was proved, or 0. SCRAM takes it from
+     * scram_accept(); for the other mechanisms the caller sets it before its answer. */
+    uint64_t device_password;
 
     enum sasl_exchange_verdict refusal; /* to send once the error report is acknowledged */
     const char *refusal_reason;

@@ -174,19 +174,48 @@ static int scram_check_binding(struct scram *s, struct span encoded)
 }
 
 /* H(proof xor HMAC(StoredKey, AuthMessage)) == StoredKey */
-static bool is_proof_right(const struct scram *s, struct span auth_message,
+static bool is_proof_right(const struct scram_verifier *v, struct span auth_message,
                            const uint8_t *proof)
 {
-    const enum scram_verifier_kind kind = s->terms.kind;
+    const enum scram_verifier_kind kind = v->kind;
     const size_t size = scram_verifier_key_size(kind);
     uint8_t client_key[SCRAM_VERIFIER_KEY_MAX];
     uint8_t hash[SCRAM_VERIFIER_KEY_MAX];
-    scram_verifier_hmac(kind, s->verifier.stored_key, auth_message, client_key);
+    scram_verifier_hmac(kind, v->stored_key, auth_message, client_key);
     for (size_t i = 0; i < size; i++)
         client_key[i] ^= proof[i];
     scram_verifier_hash(kind, span_of(client_key, size), hash);
     OPENSSL_cleanse(client_key, sizeof(client_key));
-    return CRYPTO_memcmp(hash, s->verifier.stored_key, size) == 0;
+    return CRYPTO_memcmp(hash, v->stored_key, size) == 0;
+}
+
+struct scram_other {
+    uint64_t id;
+    struct scram_verifier verifier;
+};
+
+void scram_accept(struct scram *s, const struct scram_verifier *verifier, uint64_t id)
+{
+    struct scram_other other = {id, *verifier};
+    strbuf_add(&s->others, span_of(&other, sizeof(other)));
+    scram_verifier_wipe(&other.verifier);
+}
+
+/* Leaves the verifier that the proof fits in s->verifier. */
+static bool scram_match(struct scram *s, struct span auth_message, const uint8_t *proof)
+{
+    struct scram_other other;
+    bool is_right = is_proof_right(&s->verifier, auth_message, proof);
+    for (size_t at = 0; !is_right && at < s->others.size; at += sizeof(other)) {
+        memcpy(&other, s->others.data + at, sizeof(other));
+        is_right = is_proof_right(&other.verifier, auth_message, proof);
+        if (is_right) {
+            s->verifier = other.verifier;
+            s->matched = other.id;
+        }
+    }
+    scram_verifier_wipe(&other.verifier);
+    return is_right;
 }
 
 /* Splits client-final; *ret_covered is the part without the proof. */
@@ -235,7 +264,7 @@ int scram_finish(struct scram *s, struct span client_final, struct strbuf *out)
     strbuf_add(&auth_message, strbuf_span(&s->server_first));
     strbuf_add_byte(&auth_message, ',');
     strbuf_add(&auth_message, covered);
-    if (!is_proof_right(s, strbuf_span(&auth_message), (const uint8_t *)proof.data)) {
+    if (!scram_match(s, strbuf_span(&auth_message), (const uint8_t *)proof.data)) {
         s->is_wrong_proof = true;
         s->why = NULL; /* give no detail about a wrong password */
         return SASL_CONDITION_NOT_AUTHORIZED;
@@ -256,6 +285,7 @@ void scram_done(struct scram *s)
     strbuf_done(&s->nonce);
     strbuf_done(&s->user);
     strbuf_done(&s->authzid);
+    strbuf_wipe(&s->others);
     scram_verifier_wipe(&s->verifier);
     *s = (struct scram){0};
 }

@@ -41,6 +41,8 @@ struct scram {
     struct strbuf user;    /* as sent, unescaped, not prepared */
     struct strbuf authzid; /* empty: none */
     struct scram_verifier verifier;
+    struct strbuf others; /* see scram_accept() */
+    uint64_t matched;     /* the ID of the other verifier that the proof fits, or 0 */
     bool is_wrong_proof;
     const char *why;
 };
@@ -52,6 +54,10 @@ int scram_begin(struct scram *s, const struct scram_terms *terms, struct span cl
  * verifier takes the same steps and fails at the end. */
 void scram_challenge(struct scram *s, const struct scram_verifier *verifier, struct span nonce,
                      struct span downgrade_hash, struct strbuf *out);
+
+/* After scram_challenge(): also accepts a proof for this verifier, which has the same salt and
+ * iterations. id is not 0. */
+void scram_accept(struct scram *s, const struct scram_verifier *verifier, uint64_t id);
 
 /* Appends server-final when it returns 0. */
 int scram_finish(struct scram *s, struct span client_final, struct strbuf *out);

@@ -252,6 +252,7 @@ static const Store__Origin *applier_origin(const Store__Command *c)
     case STORE__COMMAND__BODY_TOKEN_USE:
     case STORE__COMMAND__BODY_TOKENS_REVOKE:
     case STORE__COMMAND__BODY_TICKET_KEY_PUT:
+    case STORE__COMMAND__BODY_DEVICE_PASSWORD_CHANGE:
     case STORE__COMMAND__BODY_USER_UPDATE:
     case STORE__COMMAND__BODY_ANNOUNCE:
     case STORE__COMMAND__BODY_ARCHIVE_POLICY_SET:
@@ -416,6 +417,7 @@ static void applier_dispatch_cluster(struct apply *a, const Store__Command *c)
     case STORE__COMMAND__BODY_TOKEN_PUT:
     case STORE__COMMAND__BODY_TOKEN_USE:
     case STORE__COMMAND__BODY_TOKENS_REVOKE:
+    case STORE__COMMAND__BODY_DEVICE_PASSWORD_CHANGE:
         apply_token_command(a, c);
         return;
     case STORE__COMMAND__BODY_AUTHORITY_PUT:

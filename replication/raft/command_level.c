@@ -142,6 +142,14 @@ static const struct command_level_rule level_rules[] = {
     {STORE__COMMAND__BODY_PEER_CHANGE, &peering__item__descriptor, "erasure", 4},
     {STORE__COMMAND__BODY_PEER_CHANGE, &peering__room_update__descriptor,
      "is_archiving_inverted", 4},
+    {STORE__COMMAND__BODY_DEVICE_PASSWORD_CHANGE, &store__command__descriptor,
+     "device_password_change", 5},
+    {STORE__COMMAND__BODY_SESSION_CLAIM, &store__session_claim__descriptor, "device_password",
+     5},
+    {STORE__COMMAND__BODY_PEER_CHANGE, &peering__move_part__descriptor, "device_passwords", 5},
+    {0, &store__user_row__descriptor, "device_passwords", 5},
+    {STORE__COMMAND__BODY_TOKEN_PUT, &store__token_put__descriptor, "device_password", 5},
+    {STORE__COMMAND__BODY_TOKENS_REVOKE, &store__tokens_revoke__descriptor, "resource", 5},
     {STORE__COMMAND__BODY__NOT_SET, &store__command__descriptor, "sources", 3}, /* any body */
     {STORE__COMMAND__BODY__NOT_SET, &store__command__descriptor, "precondition", 4},
 };

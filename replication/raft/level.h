@@ -97,4 +97,6 @@ enum {
     LEVEL_JOB_JOURNAL = 5,     /* a bulk job notes its changes, and can be undone */
     LEVEL_COMPLETE_EVENTS = 5, /* of sessions' IDs, and of all changes of a room */
     LEVEL_WEBHOOK_STATUS = 5,
+    LEVEL_DEVICE_PASSWORDS = 5,
+    LEVEL_SSO_ONLY = 5,
 };

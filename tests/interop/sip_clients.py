@@ -43,7 +43,8 @@ def proxy():
 class Client:
     """A program with a home folder and a log."""
 
-    def __init__(self, user, contact, first_hop, transport):
+    def __init__(self, user, contact, first_hop, transport, password=None):
+        self.password = password or SIP_PASSWORD.format(user)
         self.folder = pathlib.Path(tempfile.mkdtemp(prefix="sip-client-"))
         self.address, self.contact = free_address(), f"sip:{contact}@{DOMAIN}"
         command = self.configure(user, f"sip:{first_hop}:5060;transport={transport}", transport)
@@ -91,7 +92,7 @@ class Baresip(Client):
             + "".join(f"{module}.so\n" for module in modules)
         )
         (self.folder / "accounts").write_text(
-            f'<sip:{user}@{DOMAIN}>;auth_pass={SIP_PASSWORD.format(user)};outbound="{outbound}";'
+            f'<sip:{user}@{DOMAIN}>;auth_pass={self.password};outbound="{outbound}";'
             "regint=600;pubint=600\n"
         )
         (self.folder / "contacts").write_text(f"<{self.contact}>;presence=p2p\n")

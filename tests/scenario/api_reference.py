@@ -76,6 +76,7 @@ VALUES = {
 }
 # One of several ways to complete a request. None of these fields is always required.
 CHOSEN = {
+    "DevicePassword_Revoke": ["id"],
     "Deletion_Erase": ["kind", "name"],
     "Announcement_Send": ["text"],
     "Archive_Keep": ["users"],

@@ -321,6 +321,10 @@ def both_states(s):
                 "entity_id": "urn:a",
                 "base_urls": f"https://{a}",
                 "console_urls": f"https://{b}",
+                "only": True,
+                "recovery_users": f"ann@{DOMAIN}",
+                "sip_passwords": True,
+                "accept_lockouts": True,
             },
         ),
         (
@@ -340,6 +344,7 @@ def both_states(s):
                 "oauth_refresh": False,
                 "oauth_token": True,
                 "user_credentials": True,
+                "device_passwords": True,
                 "embedded_safari": True,
                 "check_internal_authentication": True,
             },

@@ -74,6 +74,24 @@ static int sso_run_test(struct cli_command *command)
     }
 }
 
+static int sso_run_lockouts(struct cli_command *command)
+{
+    static const char *const headers[] = {"USER", "LOSES"};
+    Admin__ListLockoutsRequest request = ADMIN__LIST_LOCKOUTS_REQUEST__INIT;
+    int exit_code = CLI_EXIT_OK;
+    CLEANUP(cli_command_release)
+    Admin__Lockouts *list = CLI_CALL(command, SsoService_ListLockouts, &request, &exit_code);
+    if (!list || cli_command_print(command, list))
+        return exit_code;
+    struct cli_table *table = cli_output_table(headers, COUNT_OF(headers));
+    for (size_t i = 0; i < list->n_users; i++)
+        cli_output_row(table, (const char *[]){list->users[i]->user, list->users[i]->loses});
+    cli_output_print(table);
+    if (list->total > list->n_users)
+        cli_output_error(NULL, "warning: the list is cut; %s", list->summary);
+    return exit_code;
+}
+
 static const struct cli_flag sso_metadata_flags[] = {
     {"renew", .help = "Replace the key; logins fail until the provider has the new metadata."},
     {0},
@@ -89,6 +107,8 @@ static const struct cli_verb sso_verbs[] = {
      .args_min = 1, .args_max = 1, .run = sso_run_test, .flags = sso_test_flags},
     {"sso", "metadata", "[--renew [--yes]]", "Print this cluster's SAML metadata.",
      CLI_OPTION_YES, .run = sso_run_export, .flags = sso_metadata_flags},
+    {"sso", "lockouts", "", "List who loses a way to log in with single sign-on only.",
+     .run = sso_run_lockouts},
     {"sso", "redirect-uris", "", "Print the redirect URIs for an OpenID Connect provider.",
      .run = sso_run_export},
     {"sso", "logout-uris", "", "Print the URIs for that provider's back-channel logout.",

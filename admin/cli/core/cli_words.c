@@ -112,6 +112,7 @@ const struct cli_words_noun cli_words_nouns[] = {
     {"user", "Accounts, passwords and roles"},
     {"login", "Recent logins, and why one fails"},
     {"session", "Connected clients"},
+    {"device-password", "The passwords of single devices"},
     {"presence", "Who is available"},
     {"event", "Follow logins, presence and other changes"},
     {"contact", "The entries of a user's contact list"},

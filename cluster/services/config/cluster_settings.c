@@ -272,6 +272,11 @@ static const struct settings_key keys[] = {
     SETTINGS_U32(
         struct cluster_settings, auth_token_days, "auth.token_days", "30", "0", "365",
         "Days a FAST token (login without the password) stays valid; 0 disables tokens."),
+    SETTINGS_U32(struct cluster_settings, auth_device_passwords, "auth.device_passwords", "0",
+                 "0", "20", "Device passwords that a user may have; 0 refuses all of them."),
+    SETTINGS_U32(struct cluster_settings, auth_device_password_days,
+                 "auth.device_password_days", "0", "0", "3650",
+                 "Days after which a new device password expires at the latest; 0: never."),
     SETTINGS_TEXT(struct cluster_settings, auth_trusted_networks, "auth.trusted_networks", "",
                   "Networks exempt from per-address limits (NAT, load balancers), separated by "
                   "spaces or commas."),

@@ -179,6 +179,7 @@ struct cluster_settings {
     bool auth_plain;                /* offer PLAIN (inside TLS) */
     char auth_scram_mechanisms[64]; /* "SCRAM-SHA-1 SCRAM-SHA-256", or "none" */
     uint32_t auth_token_days;       /* token lifetime (XEP-0484); 0 disables tokens */
+    uint32_t auth_device_passwords, auth_device_password_days;
     char auth_trusted_networks[CLUSTER_SETTINGS_NETWORKS_SIZE]; /* "10.0.0.0/8 192.0.2.1" */
     uint32_t log_level; /* enum log_level, for all nodes */
     char contacts[CLUSTER_SETTINGS_CONTACTS][CLUSTER_SETTINGS_CONTACT_SIZE]; /* URIs */

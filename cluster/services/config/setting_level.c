@@ -14,6 +14,7 @@ static const struct setting_level setting_levels[] = {
     {"replication.leader_site", LEVEL_NODE_SITES, ""},
     {"rooms.default_large_above", LEVEL_LARGE_ROOMS, "0"},
     {"admin.require_second_factor", LEVEL_SECOND_FACTOR, "false"},
+    {"auth.device_passwords", LEVEL_DEVICE_PASSWORDS, "0"},
     {"deletion.grace_days", LEVEL_GRACE, "0"},
     {"failover.hand_over_vote", LEVEL_PAIR, "false"},
     {"federation.with_peers", LEVEL_PEER_FEATURES, "false"},

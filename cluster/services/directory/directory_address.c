@@ -13,6 +13,7 @@
 #include "replication/apply/user/apply_address.h"
 #include "replication/raft/level.h"
 #include "replication/read/read.h"
+#include "replication/read/read_device_password.h"
 #include "replication/read/read_node.h"
 
 /* ---- Deriving --------------------------------------------------------------------------- */
@@ -162,6 +163,18 @@ static void rename_follow_names(struct object_edit *edit, struct strbuf *notice)
     }
 }
 
+static bool rename_ends_softphones(const struct object_edit *edit)
+{
+    const Admin__EndUser *former = edit->former;
+    Store__DevicePasswords *list = NULL;
+
+    (void)read_device_password_load(edit->view, span_text(former->address), edit->arena, &list);
+    for (size_t i = 0; i < list->n_items; i++)
+        if (list->items[i]->sip_digests[0])
+            return true;
+    return false;
+}
+
 static bool rename_stage(struct object_edit *edit)
 {
     CLEANUP(strbuf_done) struct strbuf text = {0}, notice = {0};
@@ -183,6 +196,8 @@ static bool rename_stage(struct object_edit *edit)
     rename_follow_names(edit, &notice);
     if (!phone_credential_rename(user, former->address, edit->arena))
         strbuf_add_text(&notice, "; set the SIP password again");
+    if (rename_ends_softphones(edit))
+        strbuf_add_text(&notice, "; the device passwords of softphones have ended");
     edit->notice = arena_text(edit->arena, strbuf_span(&notice));
     return true;
 }

@@ -6,6 +6,7 @@
 
 #include "cluster/services/config/cluster_settings.h"
 #include "proto/auth/common_password.h"
+#include "proto/auth/device_secret.h"
 #include "proto/auth/saslprep.h"
 #include "replication/read/read.h"
 
@@ -62,6 +63,10 @@ bool directory_password_check(const struct cluster_settings *settings, struct sp
         is_valid && settings->password_rejects_common && common_password_matches(text);
 
     OPENSSL_cleanse(&prepared, sizeof(prepared));
+    if (device_secret_has_prefix(password))
+        return object_value_fail(ret_error, RPC_STATUS_INVALID_ARGUMENT,
+                                 "choose another password",
+                                 "only device passwords begin with " DEVICE_SECRET_PREFIX);
     if (is_short)
         return object_value_fail(
             ret_error, RPC_STATUS_INVALID_ARGUMENT, "choose another password",

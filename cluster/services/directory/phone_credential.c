@@ -72,7 +72,13 @@ bool phone_credential_stage(struct object_edit *edit)
 bool phone_credential_get(const Admin__EndUser *user, struct span username,
                           struct phone_credential *ret_credential)
 {
-    for (struct span rest = span_text(user->sip_digests); rest.size > 0;) {
+    return phone_credential_find(user->sip_digests, username, ret_credential);
+}
+
+bool phone_credential_find(const char *digests, struct span username,
+                           struct phone_credential *ret_credential)
+{
+    for (struct span rest = span_text(digests); rest.size > 0;) {
         const struct span line = span_first(rest, span_index(rest, '\n'));
         if (line.size > DIGEST_NAME_AT &&
             span_equal(span_from(line, DIGEST_NAME_AT), username)) {

@@ -27,6 +27,10 @@ bool phone_credential_stage(struct object_edit *edit);
 bool phone_credential_get(const Admin__EndUser *user, struct span username,
                           struct phone_credential *ret_credential);
 
+/* The same in the text of sip_digests, which a softphone's device password has too. */
+bool phone_credential_find(const char *digests, struct span username,
+                           struct phone_credential *ret_credential);
+
 /* After the user's address has changed: keeps the digests that are still valid. They include
  * the user name and the realm. Returns false if the user has lost the SIP password. */
 bool phone_credential_rename(Admin__EndUser *user, const char *former_address,

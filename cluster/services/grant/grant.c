@@ -7,6 +7,7 @@
 #include "base/util/cleanup.h"
 #include "cluster/services/grant/grant_revocation.h"
 #include "replication/read/read.h"
+#include "replication/read/read_device_password.h"
 #include "replication/read/read_peer.h"
 
 struct grant_stamp grant_stamp_now(const struct statedb_view *view, struct span user)
@@ -39,9 +40,20 @@ bool grant_is_disabled(const struct statedb_view *view, struct span user,
     return entry && entry->is_hidden;
 }
 
+static bool grant_has_device_password(const Store__UserRow *account, uint64_t id)
+{
+    CLEANUP(arena_wipe) struct arena arena = {0};
+    return read_device_password_is_active(
+        read_device_password_find(read_device_password_list(account, &arena), id),
+        monoclock_wall_us());
+}
+
 static enum grant_state grant_compare(const struct grant *grant, const Store__UserRow *account)
 {
     const uint64_t index = grant->stamp.credentials_index;
+    if (grant->stamp.device_password &&
+        !grant_has_device_password(account, grant->stamp.device_password))
+        return GRANT_REVOKED;
     if (index)
         return index == account->credentials_index ? GRANT_VALID : GRANT_OUTDATED;
     return grant->issued_ms && grant->issued_ms < account->created_us / 1000 ? GRANT_OUTDATED
@@ -71,5 +83,5 @@ bool grant_has_ended(const struct statedb_view *view, uint64_t applied_index,
                      const struct grant *grant)
 {
     return applied_index >= grant->stamp.credentials_index &&
-           grant_check(view, grant) > GRANT_VALID;
+           applied_index >= grant->stamp.device_index && grant_check(view, grant) > GRANT_VALID;
 }

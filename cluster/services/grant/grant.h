@@ -34,6 +34,8 @@ enum grant_kind { /* decides which revocations apply */
 struct grant_stamp {
     uint64_t credentials_index; /* 0: not recorded, or another cluster checked them */
     uint64_t login_ms;          /* wall clock */
+    uint64_t device_password;   /* of the login (read_device_password.h); 0: none */
+    uint64_t device_index;      /* an applied index at which that existed */
 };
 
 /* The login behind a token, kept by the sessions and registrations that were made with it. */

@@ -63,6 +63,11 @@ static const struct login_reason_row reasons[LOGIN_REASON_COUNT] = {
     [LOGIN_REASON_UNKNOWN_SUBJECT] =
         {"unknown-subject", "authenticated elsewhere, but not a user here",
          "Add the user, or correct the name in the application or identity provider."},
+    [LOGIN_REASON_SSO_ONLY] = {"sso-only", "the account must use single sign-on",
+                               "Log in to the web client, and make a device password there."},
+    [LOGIN_REASON_DEVICE_PASSWORD] = {"wrong-device-password",
+                                      "a wrong, revoked or expired device password",
+                                      "Make a new device password in the web client."},
 };
 
 const struct login_reason_row *login_reason_row(enum login_reason reason)

@@ -32,6 +32,8 @@ enum login_reason {
     LOGIN_REASON_SSO_REFUSED,
     LOGIN_REASON_BAD_REQUEST,
     LOGIN_REASON_UNKNOWN_SUBJECT, /* not a guess: a trusted party named the user */
+    LOGIN_REASON_SSO_ONLY,
+    LOGIN_REASON_DEVICE_PASSWORD,
     LOGIN_REASON_COUNT
 };
 

@@ -17,6 +17,8 @@
 #include "base/util/strbuf.h"
 #include "presenced/admin/v1/oauth.pb-c.h"
 
+#define OAUTH_KEYS_WEB_CLIENT "web-chat" /* the web client's ID in tokens */
+
 struct jwt_key;
 struct object_batch;
 struct statedb_view;

@@ -65,7 +65,8 @@ static bool registration_keep(struct registration_walk *walk, const Admin__PushD
     ProtobufCMessage *copy = NULL;
     const struct grant grant = {.kind = GRANT_PUSH,
                                 .user = walk->user,
-                                .stamp.credentials_index = device->credentials_index};
+                                .stamp = {.credentials_index = device->credentials_index,
+                                          .device_password = device->device_password}};
     const struct grant_login login =
         grant_login_of(device->login_session, device->login_subject, device->login_ms);
 

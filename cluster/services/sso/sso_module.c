@@ -12,6 +12,7 @@
 #include "cluster/services/core/services_propose.h"
 #include "cluster/services/object/object_edit.h"
 #include "cluster/services/sso/sso_check.h"
+#include "cluster/services/sso/sso_only.h"
 #include "cluster/services/sso/sso_site.h"
 #include "presenced/admin/v1/sso.rpc.h"
 #include "proto/auth/sso/saml_metadata.h"
@@ -126,7 +127,8 @@ static bool sso_stage_settings(struct object_edit *edit)
 {
     const Admin__SingleSignOn *s = edit->object;
     return (!s || (sso_check_origins(edit, s->base_urls, s->n_base_urls) &&
-                   sso_check_origins(edit, s->console_urls, s->n_console_urls))) &&
+                   sso_check_origins(edit, s->console_urls, s->n_console_urls) &&
+                   sso_only_stage(edit))) &&
            object_edit_put(edit);
 }
 
@@ -247,13 +249,16 @@ static const struct rpc_method sso_methods[] = {
     ADMIN_METHOD(SsoService_ExportMetadata, ADMIN, sso_export_metadata),
     ADMIN_METHOD(SsoService_StartTest, ADMIN, sso_start_test),
     ADMIN_METHOD(SsoService_GetTest, AUDITOR, sso_get_test),
+    ADMIN_METHOD(SsoService_ListLockouts, VIEWER, sso_only_list_lockouts),
 };
 
 static const struct object_hooks sso_hooks[] = {
     {.kind = &kinds_sso_provider,
      .stage = sso_stage_provider,
      .complete = sso_complete_provider},
-    {.kind = &kinds_sso_settings, .stage = sso_stage_settings},
+    {.kind = &kinds_sso_settings,
+     .stage = sso_stage_settings,
+     .follow_user = sso_only_follow_user},
 };
 
 static const struct check_report_family sso_checks[] = {

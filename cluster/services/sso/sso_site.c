@@ -26,7 +26,7 @@ const Admin__SingleSignOn *sso_site_settings(const struct statedb_view *view,
         return settings;
     settings = OBJECT_NEW(kinds_sso_settings, arena);
     settings->provider = arena_text(arena, SPAN("(unreadable)"));
-    settings->console = true;
+    settings->console = settings->only = true;
     return settings;
 }
 

@@ -559,6 +559,7 @@ void presentity_feed_row(struct im_worker *w, const Store__FeedRow *row)
 {
     const struct span user = span_text(row->user), contact = span_text(row->contact);
     const bool is_account = row->kind == STORE__FEED_ROW__KIND__USER_CHANGED ||
+                            row->kind == STORE__FEED_ROW__KIND__DEVICE_PASSWORD_ENDED ||
                             row->kind == STORE__FEED_ROW__KIND__USER_REMOVED;
     /* An active privacy list ends with its session. */
     const bool is_end = row->kind == STORE__FEED_ROW__KIND__SESSION_ENDED ||

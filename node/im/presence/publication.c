@@ -152,6 +152,8 @@ static void publication_store(struct im_worker *w, struct span key, struct publi
     m.state = publication_bytes(strbuf_span(&state));
     m.credentials_index = p->stamp.credentials_index;
     m.login_ms = p->stamp.login_ms;
+    m.device_password = p->stamp.device_password;
+    m.device_index = p->stamp.device_index;
     m.is_withdrawn = !p->state;
     uint8_t *value = mem_resized(NULL, live__publication__get_packed_size(&m), 1);
     const size_t size = live__publication__pack(&m, value);
@@ -188,7 +190,8 @@ static void publication_record_changed(void *arg, struct record *r)
     p->device_state = (enum publication_device_state)m->device_state;
     p->issuer_node = m->issuer_node;
     p->issuer_epoch = m->issuer_epoch;
-    p->stamp = (struct grant_stamp){m->credentials_index, m->login_ms};
+    p->stamp = (struct grant_stamp){m->credentials_index, m->login_ms, m->device_password,
+                                    m->device_index};
     p->source = mem_text(m->source.data, m->source.len);
     p->key = m->key.len ? mem_text(m->key.data, m->key.len) : NULL;
     publication_copy_etag(p->etag, m->etag);

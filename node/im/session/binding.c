@@ -268,6 +268,7 @@ void binding_bind(struct im_worker *w, const struct session_options *options,
     entropy_fill(r->id, sizeof(r->id));
     r->is_resumable = options->is_resumable;
     r->login_index = options->login_index;
+    r->device_password = options->device_password;
     if (options->resource.size && !span_is(options->resource, PRESENTITY_RESOURCE)) {
         r->resource = mem_text(options->resource.ptr, options->resource.size);
     } else {

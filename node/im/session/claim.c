@@ -258,6 +258,7 @@ void claim_send(struct session_request *r)
     claim.expected_epoch = r->epoch;
     claim.client_h = r->h;
     claim.safe = r->safe;
+    claim.device_password = r->device_password;
     claim.is_resumable = r->epoch != 0 || r->is_resumable;
     claim.sessions_max = w->settings.resources_max;
     claim.seen_index = r->epoch ? 0 : r->seen_index;

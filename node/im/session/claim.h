@@ -44,6 +44,7 @@ struct session_request {
     uint64_t safe;        /* takeover: the mirror's safe count, if it is ahead of the log */
     uint64_t seen_index;  /* bind: newer sessions of the resource are not replaced */
     uint64_t login_index; /* bind: of session_options */
+    uint64_t device_password; /* likewise */
     uint64_t failed_h;
     unsigned tries, look_count, read_count, ask_count;
     struct wheel_timer leader_wait; /* ends the wait in degraded mode */

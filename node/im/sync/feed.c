@@ -220,6 +220,7 @@ static void feed_user_row(struct user *u, uint64_t index, const Store__FeedRow *
     case STORE__FEED_ROW__KIND__ROOM_AFFILIATED:
     case STORE__FEED_ROW__KIND__ROOM_UNANSWERED:
     case STORE__FEED_ROW__KIND__KIND_UNSPECIFIED:
+    case STORE__FEED_ROW__KIND__DEVICE_PASSWORD_ENDED:
     case _STORE__FEED_ROW__KIND_IS_INT_SIZE:
         break;
     }

@@ -11,6 +11,7 @@
 #include "base/util/mem.h"
 #include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/config/node_config.h"
+#include "cluster/services/credential/credential_policy.h"
 #include "cluster/services/directory/directory_domain.h"
 #include "cluster/services/directory/directory_user.h"
 #include "cluster/services/login/login_event.h"
@@ -18,6 +19,7 @@
 #include "cluster/services/telephony/phone/phone_users.h"
 #include "node/auth/auth_penalty.h"
 #include "node/auth/credentials.h"
+#include "node/sip/core/sip_device_password.h"
 #include "node/sip/core/sip_home.h"
 #include "node/sip/core/sip_random.h"
 #include "node/sip/core/sip_target.h"
@@ -249,35 +251,74 @@ static bool admission_refer_home(struct sip_admission *a, struct sip_incoming *r
            sip_home_redirect(request, from);
 }
 
+struct admission_proof {
+    const char *user;          /* the address, if the name has a SIP or device password */
+    enum login_reason failure; /* LOGIN_REASON_NONE: the digest proves one */
+    uint64_t device_password;
+};
+
+static struct admission_proof admission_prove(struct sip_admission *a,
+                                              struct sip_incoming *request,
+                                              const struct sip_digest *digest)
+{
+    const struct statedb_view *view = replica_view(a->context->replica);
+    struct phone_credential credential = {.md5 = ""};
+    struct admission_proof proof = {
+        phone_users_credential(a->context->users, digest->username, digest->realm, &credential),
+        .failure = LOGIN_REASON_WRONG_PASSWORD};
+    const char *ha1 = digest->algorithm == SIP_DIGEST_MD5 ? credential.md5 : credential.sha256;
+    bool has_devices = false;
+
+    if (sip_digest_verify(digest, request->message->method_name, span_text(ha1)) &&
+        proof.user) {
+        const struct credential_policy_use use = {CREDENTIAL_SIP_PASSWORD, CREDENTIAL_AT_CHAT,
+                                                  .account = proof.user};
+        proof.failure = credential_policy_check(view, use).reason;
+        return proof;
+    }
+    const Admin__EndUser *owner =
+        credential_policy_allows_chat(view, CREDENTIAL_DEVICE_PASSWORD, NULL, NULL)
+            ? admission_find_user(request, digest)
+            : NULL;
+    if (owner)
+        proof.device_password = sip_device_password_match(request, owner, digest, &has_devices);
+    if (proof.device_password || (has_devices && !proof.user)) {
+        proof.user = owner->address;
+        proof.failure =
+            proof.device_password ? LOGIN_REASON_NONE : LOGIN_REASON_DEVICE_PASSWORD;
+    }
+    return proof;
+}
+
 static bool admission_check_password(struct sip_admission *a, struct sip_incoming *request,
                                      const struct sip_digest *digest,
                                      const struct sockaddr_storage *peer)
 {
     struct auth_penalty *throttle = credentials_throttle(a->context->credentials);
-    struct phone_credential credential = {.md5 = ""};
     const uint64_t now_ms = loop_now_ms(a->context->loop);
     uint64_t delay_ms = 0;
-    const char *user =
-        phone_users_credential(a->context->users, digest->username, digest->realm, &credential);
-    const struct span account = user ? span_text(user) : digest->username;
+    const struct admission_proof proof = admission_prove(a, request, digest);
+    const struct span account = proof.user ? span_text(proof.user) : digest->username;
     if (auth_penalty_ask_within(throttle, account, peer, now_ms, 0, &delay_ms) < 0) {
         metric_add(a->throttled, 1);
-        admission_report(request, digest, peer, user, LOGIN_REASON_THROTTLED);
+        admission_report(request, digest, peer, proof.user, LOGIN_REASON_THROTTLED);
         return admission_throttle(request);
     }
-    if (!user && admission_refer_home(a, request, peer))
+    if (!proof.user && admission_refer_home(a, request, peer))
         return false;
-    const char *ha1 = digest->algorithm == SIP_DIGEST_MD5 ? credential.md5 : credential.sha256;
-    if (sip_digest_verify(digest, request->message->method_name, span_text(ha1)) && user) {
-        auth_penalty_succeeded(throttle, account, peer, now_ms);
-        admission_report(request, digest, peer, user, LOGIN_REASON_NONE);
-        request->sender = arena_copy(&request->arena, account);
-        return true;
+    admission_report(request, digest, peer, proof.user, proof.failure);
+    if (proof.failure) {
+        auth_penalty_failed(throttle, account, peer, now_ms);
+        metric_add(a->failures, 1);
+        return admission_challenge(a, request, false);
     }
-    auth_penalty_failed(throttle, account, peer, now_ms);
-    metric_add(a->failures, 1);
-    admission_report(request, digest, peer, user, LOGIN_REASON_WRONG_PASSWORD);
-    return admission_challenge(a, request, false);
+    request->sender = arena_copy(&request->arena, account);
+    request->device_password = proof.device_password;
+    (proof.device_password ? auth_penalty_recognize : auth_penalty_succeeded)(throttle, account,
+                                                                              peer, now_ms);
+    if (proof.device_password)
+        sip_device_password_note_use(request);
+    return true;
 }
 
 static bool admission_by_digest(struct sip_admission *a, struct sip_incoming *request,

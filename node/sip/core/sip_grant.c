@@ -5,11 +5,16 @@
 #include "base/util/strbuf.h"
 #include "node/im/record/record_table.h"
 #include "node/sip/core/sip_context.h"
+#include "node/sip/core/sip_incoming.h"
 #include "replication/replica.h"
 
-struct grant_stamp sip_grant_stamp(const struct sip_context *context, struct span user)
+struct grant_stamp sip_grant_stamp(const struct sip_incoming *request, struct span user)
 {
-    return grant_stamp_now(replica_view(context->replica), user);
+    struct replica *replica = request->context->replica;
+    struct grant_stamp stamp = grant_stamp_now(replica_view(replica), user);
+    stamp.device_password = request->device_password;
+    stamp.device_index = stamp.device_password ? replica_applied(replica) : 0;
+    return stamp;
 }
 
 bool sip_grant_has_ended(const struct sip_context *context, const struct record *record,

@@ -7,8 +7,9 @@
 
 struct record;
 struct sip_context;
+struct sip_incoming;
 
-struct grant_stamp sip_grant_stamp(const struct sip_context *context, struct span user);
+struct grant_stamp sip_grant_stamp(const struct sip_incoming *request, struct span user);
 
 /* Whether the grant in a record has ended. binding_id: SPAN_NONE for a dialog. */
 bool sip_grant_has_ended(const struct sip_context *context, const struct record *record,

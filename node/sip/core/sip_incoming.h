@@ -24,7 +24,8 @@ struct sip_incoming {
     /* A prepared bare address. For a user: the authenticated one, which From also names. For a
      * trunk: the URI in From, mapped like a target; SPAN_NONE if it is not an address. */
     struct span sender;
-    struct arena arena; /* for the handler; released by the reply */
+    uint64_t device_password; /* the ID of the one that a user has used, or 0 */
+    struct arena arena;       /* for the handler; released by the reply */
 };
 
 struct sip_incoming_response {

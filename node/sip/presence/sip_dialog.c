@@ -37,6 +37,8 @@ static const struct sip_record_field dialog_fields[] = {
     DIALOG_FIELD(TEXT, members),
     DIALOG_FIELD(WIDE, stamp.credentials_index),
     DIALOG_FIELD(WIDE, stamp.login_ms),
+    DIALOG_FIELD(WIDE, stamp.device_password),
+    DIALOG_FIELD(WIDE, stamp.device_index),
     {SIP_RECORD_END, 0},
 };
 

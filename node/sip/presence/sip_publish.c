@@ -203,7 +203,7 @@ static void sip_publish_handle(struct sip_incoming *request, void *state)
     if (is_trunk && !is_client) /* a PBX gives the end of a call a lifetime of seconds */
         change->lifetime_s = sip_incoming_lifetime(request);
     else if (sip_incoming_grant(request, NULL, &change->lifetime_s))
-        change->stamp = sip_grant_stamp(context, change->user);
+        change->stamp = sip_grant_stamp(request, change->user);
     else
         return;
     if (m->body.size == 0 && !m->if_match.ptr) {

@@ -77,7 +77,7 @@ static bool subscribe_read(struct subscribe_job *job, struct sip_dialog *dialog)
         dialog->flags |= SIP_DIALOG_QUENCHED;
     dialog->remote_cseq = m->cseq;
     dialog->flow = job->request->source;
-    dialog->stamp = sip_grant_stamp(job->notifier->context, dialog->subscriber);
+    dialog->stamp = sip_grant_stamp(job->request, dialog->subscriber);
     return sip_incoming_grant(job->request, NULL, &job->lifetime_s);
 }
 

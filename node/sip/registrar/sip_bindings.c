@@ -30,6 +30,8 @@ static const struct sip_record_field binding_fields[] = {
     BINDING_FIELD(NUMBER, accepts_cpim),
     BINDING_FIELD(NUMBER, is_direct),
     BINDING_FIELD(WIDE, device),
+    BINDING_FIELD(WIDE, stamp.device_password),
+    BINDING_FIELD(WIDE, stamp.device_index),
     {SIP_RECORD_END, 0},
 };
 

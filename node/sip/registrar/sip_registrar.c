@@ -146,7 +146,7 @@ static void registrar_apply(const struct registration *r)
         .cseq = m->cseq,
         .is_from_trunk = r->request->admitted == SIP_ADMIT_TRUNK,
         .flow = r->request->source,
-        .stamp = sip_grant_stamp(r->registrar->context, r->user)};
+        .stamp = sip_grant_stamp(r->request, r->user)};
     if (m->has_wildcard_contact)
         registrar_trim(r, 0);
     for (size_t i = 0; i < m->contact_count; i++) {

@@ -8,6 +8,7 @@
 #include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/config/public_url.h"
+#include "cluster/services/oauth/oauth_keys.h"
 #include "cluster/services/oauth/oauth_scope.h"
 #include "node/auth/single_use.h"
 #include "node/web/oauth/oauth_call.h"
@@ -80,7 +81,7 @@ static bool authorize_is_own_page(const struct oauth_call *call, const char *uri
 {
     const struct span base = span_text(public_url_read(call->view, call->arena));
     return base.size > 0 && call->web->node->kind == NODE_CONFIG_CENTRAL &&
-           strcmp(call->client->name, "web-chat") == 0 &&
+           strcmp(call->client->name, OAUTH_KEYS_WEB_CLIENT) == 0 &&
            span_has_prefix(span_text(uri), base) && strcmp(uri + base.size, "/chat/") == 0;
 }
 

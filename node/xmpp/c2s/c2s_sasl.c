@@ -4,12 +4,15 @@
 #include "base/event/loop.h"
 #include "base/net/bytestream.h"
 #include "base/sys/metric.h"
+#include "base/sys/monoclock.h"
 #include "base/util/arena.h"
 #include "base/util/cleanup.h"
 #include "base/util/container_of.h"
 #include "base/util/mem.h"
+#include "cluster/services/credential/credential_policy.h"
 #include "cluster/services/directory/directory_home.h"
 #include "cluster/services/edge/edge_policy.h"
+#include "cluster/services/oauth/oauth_keys.h"
 #include "node/auth/auth_account.h"
 #include "node/auth/auth_penalty.h"
 #include "node/auth/credentials.h"
@@ -62,7 +65,8 @@ struct c2s_sasl {
     bool has_grant;
     bool is_sso, is_limited;
     struct grant_login token;
-    bool is_reported; /* its failure */
+    bool is_reported;     /* its failure */
+    uint64_t web_login_s; /* of an access token of the web client */
 
     X509 *certificate;
     struct arena identity_arena;
@@ -123,19 +127,15 @@ struct c2s_sasl *c2s_sasl_new(const struct c2s_sasl_service *service, struct byt
         certificate_identity_read(s->certificate, &s->identity_arena, &s->identity);
 
     struct sasl_exchange_offer offer = {.domain = domain,
+                                        .peer = &s->peer,
                                         .is_tls =
                                             is_page || bytestream_tls_version(stream) != NULL,
                                         .certificate = s->identity.count ? &s->identity : NULL};
     if (!is_page)
         offer.bindings = c2s_sasl_bindings(stream);
     credentials_offer(service->credentials, &offer);
-    if (edge_policy_has(peer, EDGE_NO_PASSWORD)) {
-        offer.kinds = 0;
-        offer.has_plain = false;
-    }
     if (edge_policy_has(peer, EDGE_DISABLED)) /* then no mechanism is offered */
         offer.is_tls = false;
-    offer.has_oauth = offer.has_oauth && !edge_policy_has(peer, EDGE_NO_TOKEN);
     sasl_exchange_init(&s->exchange, &offer);
     return s;
 }
@@ -162,7 +162,7 @@ void c2s_sasl_free(struct c2s_sasl *s)
 /* A FAST token replaces a password, so it is offered only where passwords are allowed. */
 static bool c2s_sasl_has_fast(const struct c2s_sasl *s)
 {
-    return s->service->tokens && !edge_policy_has(&s->peer, EDGE_NO_PASSWORD);
+    return s->service->tokens && credentials_takes_passwords(s->service->credentials, &s->peer);
 }
 
 void c2s_sasl_offer(struct c2s_sasl *s, struct xmpp_stream_offer *ret_offer)
@@ -200,10 +200,16 @@ bool c2s_sasl_is_sso(const struct c2s_sasl *s)
 struct xmpp_login c2s_sasl_login(const struct c2s_sasl *s, struct span user)
 {
     const enum sasl_exchange_action asked = s->exchange.asked;
-    struct xmpp_login login = {.kind = XMPP_LOGIN_OTHER};
+    struct xmpp_login login = {.kind = XMPP_LOGIN_OTHER,
+                               .device_password = s->exchange.device_password,
+                               .web_login_s = s->web_login_s};
 
+    if (login.device_password)
+        return login;
     if (asked == SASL_EXCHANGE_NEED_CREDENTIALS || asked == SASL_EXCHANGE_NEED_PLAIN_CHECK) {
         login.kind = XMPP_LOGIN_PASSWORD;
+        if (s->protocol != LOGIN_EVENT_XMPP) /* as the web client does without OAuth */
+            login.web_login_s = monoclock_wall_us() / 1000000;
     } else if (asked == SASL_EXCHANGE_NEED_TOKEN) {
         login.kind = XMPP_LOGIN_FAST;
         user_agent_key(user, strbuf_span(&s->agent), login.agent);
@@ -267,6 +273,11 @@ static void c2s_sasl_report_failure(struct c2s_sasl *s, enum login_reason reason
     const bool is_known =
         auth_account_find(replica_view(s->service->replica), AUTH_ACCOUNT_ADDRESS,
                           strbuf_span(&address), &arena, &account) == 1;
+    if (!reason && is_known && s->exchange.is_guess) { /* SCRAM cannot tell what was tried */
+        const struct credential_policy_use use = {CREDENTIAL_PASSWORD, CREDENTIAL_AT_CHAT,
+                                                  &s->peer, account.name};
+        reason = credential_policy_check(replica_view(s->service->replica), use).reason;
+    }
     c2s_sasl_report(s,
                     reason ? reason : c2s_sasl_reason(&s->exchange, is_known ? &account : NULL),
                     account.name, s->exchange.why);
@@ -294,7 +305,9 @@ static void c2s_sasl_serve(struct c2s_sasl *s, enum sasl_exchange_action need)
     /* A FAST token would outlive the OAuth token's revocation. */
     if (need == SASL_EXCHANGE_NEED_BEARER)
         s->wanted = 0;
-    if (need == SASL_EXCHANGE_NEED_BEARER && edge_policy_has(&s->peer, EDGE_NO_TOKEN) &&
+    if (need == SASL_EXCHANGE_NEED_BEARER &&
+        !credential_policy_allows_chat(replica_view(s->service->replica),
+                                       CREDENTIAL_ACCESS_TOKEN, &s->peer, NULL) &&
         jwt_token_is_signed(strbuf_span(&s->exchange.password))) { /* in CISCO-VTG-TOKEN */
         c2s_sasl_report_failure(s, LOGIN_REASON_NOT_ALLOWED);
         c2s_sasl_follow(s, sasl_exchange_bearer(&s->exchange, s->exchange.request_id,
@@ -334,8 +347,12 @@ static void c2s_sasl_serve(struct c2s_sasl *s, enum sasl_exchange_action need)
 
 static void c2s_sasl_note_token(struct c2s_sasl *s, const struct jwt_claims *claims)
 {
-    s->is_sso = claims && span_text(claims->provider).size > 0;
+    const bool is_access_token = claims && span_text(claims->parent_id).size == 0;
+    s->is_sso = is_access_token && span_text(claims->provider).size > 0;
     s->is_limited = claims && span_text(claims->limit).size > 0;
+    if (is_access_token && !s->is_limited &&
+        span_is(span_text(claims->client_id), OAUTH_KEYS_WEB_CLIENT))
+        s->web_login_s = claims->login.time_s;
     s->token =
         claims && span_text(claims->source_key).size > 0
             ? grant_login_of(claims->login.session, claims->login.subject, claims->login_ms)
@@ -404,8 +421,9 @@ static void c2s_sasl_succeed(struct c2s_sasl *s)
     c2s_sasl_account(s, &account);
     /* A token must not reset the password throttle, or its holder could guess without limit. */
     if (x->asked != SASL_EXCHANGE_NEED_BEARER && x->asked != SASL_EXCHANGE_NEED_TOKEN)
-        auth_penalty_succeeded(s->service->penalty, strbuf_span(&account), &s->peer,
-                               loop_now_ms(s->service->loop));
+        (x->device_password ? auth_penalty_recognize : auth_penalty_succeeded)(
+            s->service->penalty, strbuf_span(&account), &s->peer,
+            loop_now_ms(s->service->loop));
     metric_add(s->service->metrics->signed_in, 1);
     c2s_sasl_report(s, LOGIN_REASON_NONE, account.data, NULL);
     s->events->succeeded(s->arg, strbuf_span(&account),
@@ -425,9 +443,14 @@ static bool c2s_sasl_grant(struct c2s_sasl *s)
     if (s->exchange.asked == SASL_EXCHANGE_NEED_TOKEN &&
         !fast_token_is_renewable(s->service->tokens, strbuf_span(&account)))
         return false;
-    s->call =
-        fast_token_issue(s->service->tokens, strbuf_span(&account), strbuf_span(&s->agent),
-                         s->wanted, s->credentials, c2s_sasl_granted, s);
+    /* After a login by certificate, the token would count as a password. */
+    if (s->exchange.asked == SASL_EXCHANGE_NEED_EXTERNAL &&
+        !credential_policy_allows_chat(replica_view(s->service->replica), CREDENTIAL_PASSWORD,
+                                       &s->peer, account.data))
+        return false;
+    s->call = fast_token_issue(s->service->tokens, strbuf_span(&account),
+                               strbuf_span(&s->agent), s->wanted, s->credentials,
+                               s->exchange.device_password, c2s_sasl_granted, s);
     return true;
 }
 
@@ -518,6 +541,7 @@ void c2s_sasl_start(struct c2s_sasl *s, struct span mechanism, struct span paylo
     s->wanted = c2s_sasl_wanted(s, w->request);
     s->count = w->count;
     s->is_reported = s->is_sso = false;
+    s->web_login_s = 0;
     s->is_invalidated = w->is_invalidated;
     sasl_exchange_expect(&s->exchange, w->from);
     const bool is_token = options && c2s_sasl_has_fast(s) && hashed_token_find(mechanism);

@@ -55,6 +55,7 @@ struct im;
 struct im_worker;
 struct iq_account_change;
 struct iq_command_run;
+struct iq_device_password_change;
 struct stream_channel;
 struct pool;
 struct session;
@@ -101,6 +102,8 @@ struct xmpp_session {
     bool is_resume_failed;                    /* its session has ended, or resumed elsewhere */
     struct iq_account_change *account_change; /* password change in progress, or NULL */
     struct iq_command_run *command;           /* admin command in progress, or NULL */
+    struct iq_device_password_change *device_change; /* in progress, or NULL */
+    struct wheel_timer device_expiry;                /* of login.device_password */
     char *caps;                /* the client's last capabilities, or NULL (xmpp_caps.h) */
     struct hashmap directed;   /* bare JID to the unresolved capabilities sent to it */
     const char *roster_suffix; /* of roster versions (iq_roster.c); NULL before a roster get */

@@ -15,8 +15,8 @@
 #include "base/util/mem.h"
 #include "base/util/strbuf.h"
 #include "cluster/services/config/cluster_settings.h"
+#include "cluster/services/credential/credential_policy.h"
 #include "cluster/services/directory/directory_password.h"
-#include "cluster/services/edge/edge_policy.h"
 #include "node/auth/auth_account.h"
 #include "node/auth/auth_penalty.h"
 #include "node/auth/fast_token.h"
@@ -238,16 +238,21 @@ static bool account_admit(const struct xmpp_iq *iq, struct span old_password,
 {
     const struct xmpp_session *f = iq->xmpp;
     uint64_t delay_ms = 0;
+    const struct credential_policy_use use = {CREDENTIAL_PASSWORD, CREDENTIAL_AT_CHAT, &f->peer,
+                                              f->user};
+    const struct credential_policy_refusal refusal =
+        credential_policy_check(xmpp_iq_view(iq), use);
 
-    if (old_password.size == 0 && f->login.kind == XMPP_LOGIN_PASSWORD)
+    if (!refusal.reason && old_password.size == 0 && f->login.kind == XMPP_LOGIN_PASSWORD)
         return true;
     if (!verifier)
         account_refuse(iq, STANZA_ERROR_NOT_AUTHORIZED,
                        "Only an administrator can set your first password",
                        "the account has no password");
-    else if (edge_policy_has(&f->peer, EDGE_NO_PASSWORD))
-        account_refuse(iq, STANZA_ERROR_NOT_AUTHORIZED,
-                       "Passwords are not accepted from outside", "the client is outside");
+    else if (refusal.reason)
+        account_refuse(iq, STANZA_ERROR_NOT_AUTHORIZED, refusal.text,
+                       refusal.reason == LOGIN_REASON_SSO_ONLY ? "single sign-on only"
+                                                               : "the client is outside");
     else if (old_password.size == 0)
         account_ask_for_password(iq);
     else if (auth_penalty_ask_within(f->penalty, span_text(f->user), &f->peer,
@@ -343,6 +348,11 @@ static void account_remove(struct xmpp_iq *iq)
 
 static void account_set(struct xmpp_iq *iq, const struct register_stanza *wanted)
 {
+    if (iq->xmpp->login.device_password) {
+        account_refuse(iq, STANZA_ERROR_FORBIDDEN, "A device password opens only chat",
+                       "the login used a device password");
+        return;
+    }
     switch (wanted->request) {
     case REGISTER_STANZA_MALFORMED:
         xmpp_iq_fail(iq, STANZA_ERROR_BAD_REQUEST);

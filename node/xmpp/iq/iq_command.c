@@ -211,7 +211,8 @@ void iq_command_remove_account(struct xmpp_iq *iq)
 
 enum rpc_role iq_command_role(const struct xmpp_iq *iq)
 {
-    if (!iq->xmpp || !iq->xmpp->admin || iq->xmpp->login.is_limited)
+    if (!iq->xmpp || !iq->xmpp->admin || iq->xmpp->login.is_limited ||
+        iq->xmpp->login.device_password)
         return RPC_ROLE_UNSET;
     const struct statedb_view *view = xmpp_iq_view(iq);
     const enum rpc_role role = directory_user_role(view, iq->requester);

@@ -158,6 +158,7 @@ static void enable_store(const struct xmpp_iq *iq, Admin__PushDevice *device)
     device->login_session = iq->xmpp->login.token.session;
     device->login_subject = iq->xmpp->login.token.subject;
     device->login_ms = iq->xmpp->login.token.login_ms;
+    device->device_password = iq->xmpp->login.device_password;
     device->pushed_index = replica_applied(im_replica(iq->xmpp->im));
     if (read_user(xmpp_iq_view(iq), iq->requester, &user) == 1) {
         device->user_created_us = user->created_us;

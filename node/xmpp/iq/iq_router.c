@@ -6,6 +6,7 @@
 #include "node/xmpp/iq/iq_account.h"
 #include "node/xmpp/iq/iq_blocking.h"
 #include "node/xmpp/iq/iq_command.h"
+#include "node/xmpp/iq/iq_device_password.h"
 #include "node/xmpp/iq/iq_entity.h"
 #include "node/xmpp/iq/iq_extdisco.h"
 #include "node/xmpp/iq/iq_inbox.h"
@@ -58,6 +59,9 @@ static const struct iq_handler {
     {"announcements", READ_CONVERSATION_OPTIONS, IQ_OWN, iq_inbox_announcements},
     {"closing", DETACHED_STATUS_NS, IQ_OWN, iq_entity_closing},
     {"people", IQ_PEOPLE_NS, IQ_OWN, iq_people_handle},
+    {"list", IQ_DEVICE_PASSWORD_NS, IQ_OWN, iq_device_password_handle},
+    {"create", IQ_DEVICE_PASSWORD_NS, IQ_OWN, iq_device_password_handle},
+    {"revoke", IQ_DEVICE_PASSWORD_NS, IQ_OWN, iq_device_password_handle},
     {"prefs", XMPP_NS_MAM, IQ_OWN, iq_mam_prefs_handle},
     {"pubsub", XMPP_NS_PUBSUB, IQ_OWN | IQ_OTHER, iq_pubsub_handle},
     {"pubsub", XMPP_NS_PUBSUB_OWNER, IQ_OWN | IQ_OTHER, iq_pubsub_handle},

@@ -166,7 +166,7 @@ static bool search_is_allowed(const struct xmpp_iq *iq, const struct cluster_set
     case CLUSTER_SETTINGS_SEARCH_ALL:
         return true;
     case CLUSTER_SETTINGS_SEARCH_ADMINS:
-        return iq->xmpp &&
+        return iq->xmpp && !iq->xmpp->login.device_password &&
                directory_user_role(xmpp_iq_view(iq), iq->requester) != RPC_ROLE_UNSET;
     default:
         return false;

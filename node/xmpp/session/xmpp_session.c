@@ -19,11 +19,13 @@
 #include "node/xmpp/core/xmpp_session_state.h"
 #include "node/xmpp/iq/iq_account.h"
 #include "node/xmpp/iq/iq_command.h"
+#include "node/xmpp/iq/iq_device_password.h"
 #include "node/xmpp/iq/iq_mam.h"
 #include "node/xmpp/pep/legacy_bookmarks.h"
 #include "node/xmpp/pep/user_avatar.h"
 #include "node/xmpp/pep/xmpp_caps.h"
 #include "node/xmpp/session/xmpp_cpu_limit.h"
+#include "node/xmpp/session/xmpp_device.h"
 #include "node/xmpp/session/xmpp_input.h"
 #include "node/xmpp/session/xmpp_logout.h"
 #include "node/xmpp/session/xmpp_order.h"
@@ -44,6 +46,7 @@ enum { XMPP_SESSION_SM_ID_SIZE = 2 * SESSION_ID_SIZE }; /* hexadecimal digits */
 static void xmpp_session_free(struct xmpp_session *f)
 {
     xmpp_sm_stop(f);
+    xmpp_device_stop(f);
     xmpp_cpu_limit_done(f);
     xmpp_logout_forget(f);
     scheduler_cancel(f->worker, &f->logout);
@@ -64,12 +67,14 @@ static void xmpp_session_cancel(struct xmpp_session *f, bool has_session)
 {
     iq_account_cancel(f, has_session);
     iq_command_cancel(f, has_session);
+    iq_device_password_cancel(f, has_session);
 }
 
 static void xmpp_session_has_session(struct xmpp_session *f, struct session *s)
 {
     f->session = s;
     metric_add(f->metrics->sessions, 1);
+    xmpp_device_watch(f);
 }
 
 static struct session *xmpp_session_lose_session(struct xmpp_session *f)
@@ -349,6 +354,7 @@ static void xmpp_session_bind(void *arg, struct span resource, unsigned options)
                                                .abandoned_id = abandoned,
                                                .abandoned_h = f->resume_h,
                                                .login_index = f->login_index,
+                                               .device_password = f->login.device_password,
                                                .is_resumable =
                                                    options & STREAM_CHANNEL_OPTION_RESUMABLE},
                      &xmpp_session_table, f, xmpp_session_bound, &f->request);
@@ -426,7 +432,8 @@ static void xmpp_session_resume(void *arg, struct span previd, uint32_t h)
 
     if (f->session || f->request) {
         xmpp_session_refuse_resume(f, STANZA_ERROR_UNEXPECTED_REQUEST, false, 0);
-    } else if (!xmpp_session_read_id(previd, id)) {
+    } else if (!xmpp_session_read_id(previd, id) ||
+               !xmpp_device_may_resume(f, span_of(id, sizeof(id)))) {
         xmpp_session_refuse_resume(f, STANZA_ERROR_ITEM_NOT_FOUND, false, 0);
     } else if (read_is_login_outdated(im_view(f->im), span_text(f->user), f->login_index)) {
         xmpp_session_fail(f, STREAM_ERROR_NOT_AUTHORIZED, XMPP_SESSION_OUTDATED);

@@ -60,6 +60,12 @@ static const struct object_field sso_fields[] = {
      .format = OBJECT_FORMAT_URI, .option = "base-url"},
     {"console_urls", "Further URLs of the console.", .format = OBJECT_FORMAT_URI,
      .option = "console-url"},
+    {"only", "Whether users' own and directory passwords are refused everywhere.",
+     .fallback = "false", .section = "Single sign-on only"},
+    {"recovery_users", "The users whose passwords still work then.", .option = "recovery-user"},
+    {"sip_passwords", "Whether SIP passwords, as of desk phones, still work then.",
+     .fallback = "false"},
+    {"accept_lockouts", "Turn it on although users lose a way to log in.", .fallback = "false"},
 };
 
 const struct object_kind kinds_sso_settings = {
@@ -111,6 +117,8 @@ static const struct object_field edge_fields[] = {
     {"oauth_refresh", "Authorize by OAuth token with refresh.", .fallback = "true"},
     {"oauth_token", "Authorize by OAuth token, without refresh.", .fallback = "false"},
     {"user_credentials", "Authorize by user credentials: passwords on UDS, SOAP and XMPP.",
+     .fallback = "false"},
+    {"device_passwords", "Accept device passwords on XMPP, also where passwords are refused.",
      .fallback = "false"},
     {"embedded_safari", "Tell iOS clients that they may use embedded Safari.",
      .fallback = "false", .section = "Advanced"},

@@ -5,6 +5,7 @@
 
 #include "base/util/cleanup.h"
 #include "replication/apply/apply.h"
+#include "replication/apply/apply_device_row.h"
 #include "replication/apply/apply_event.h"
 #include "replication/apply/chat/apply_dedupe.h"
 #include "replication/apply/chat/apply_mark.h"
@@ -337,11 +338,11 @@ static bool session_row_may_claim(struct apply *a, const Store__SessionClaim *c)
         return false;
     }
     const Store__UserRow *user = apply_user(a, span_text(c->user));
-    if (!user)
-        apply_refuse(a, REFUSAL_NO_SUCH_USER);
-    else if (user->is_disabled || user->is_im_disabled)
-        apply_refuse(a, REFUSAL_DISABLED);
-    return user && !user->is_disabled && !user->is_im_disabled;
+    if (user && !user->is_disabled && !user->is_im_disabled &&
+        apply_device_row_use(a, c->user, c->device_password))
+        return true;
+    apply_refuse(a, user ? REFUSAL_DISABLED : REFUSAL_NO_SUCH_USER);
+    return false;
 }
 
 static void session_row_replace(struct apply *a, Store__SessionRow *row)
@@ -425,6 +426,7 @@ static void session_row_bind(struct apply *a, const Store__SessionClaim *c)
     row->is_resumable = c->is_resumable;
     row->claimed_us = a->stamp_us;
     row->has_mark_rows = true;
+    row->device_password = c->device_password;
     apply_event_session(a, "session.started", row);
     apply_session_put(a, row);
     keyspace_session_of(&a->key, a->group, span_text(c->user), session_row_id(row));
@@ -462,6 +464,7 @@ static void session_row_resume(struct apply *a, const Store__SessionClaim *c)
     apply_mark_forget(a, session_row_id(row));
     row->has_mark_rows = true; /* no old-format mark rows remain */
     session_row_remember_h(a, row);
+    (void)apply_device_row_use(a, row->user, row->device_password);
     row->epoch++;
     row->node_id = c->node_id;
     row->node_epoch = c->node_epoch;

@@ -163,6 +163,7 @@ static void move_hand_over(struct apply_move_send *m, const Store__UserRow *acco
     Store__UserRow *kept = m->row->started_us ? apply_user(a, span_text(m->user)) : NULL;
     if (kept) {
         sent->account->n_verifiers = sent->n_undelivered = sent->n_push_devices = 0;
+        sent->device_passwords.len = 0;
         m->row->account = sent;
         apply_users_end_sessions(a, m->user);
         kept->is_im_disabled = true;

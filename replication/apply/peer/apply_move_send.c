@@ -321,6 +321,7 @@ Peering__MovePart *apply_move_send_account(struct apply_move_send *m,
     part->account->sets_disabled = true;
     part->account->is_disabled = account->is_disabled;
     part->account->person = account->person;
+    part->device_passwords = account->device_passwords;
     part->directory_entry = apply_move_row_entry(a, m->user);
     if (!part->directory_entry)
         part->reason = apply_address_account(a, user);

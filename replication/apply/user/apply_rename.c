@@ -12,6 +12,7 @@
 #include "replication/apply/user/apply_address.h"
 #include "replication/apply/user/apply_block.h"
 #include "replication/apply/user/apply_contact_group.h"
+#include "replication/apply/user/apply_device_password.h"
 #include "replication/apply/user/apply_member_rows.h"
 #include "replication/apply/user/apply_pubsub.h"
 #include "replication/apply/user/apply_roster.h"
@@ -78,6 +79,7 @@ static void rename_user_row(struct apply *a, struct span from, struct span to,
     keyspace_text(&a->key, a->group, from);
     apply_delete(a, KEYSPACE_USERS);
     row->roster_index = row->block_index = row->credentials_index = a->index;
+    apply_device_password_rename(a, row);
     apply_user_put(a, to, row);
     apply_account_person(a, to, row->person);
 }

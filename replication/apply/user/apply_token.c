@@ -4,6 +4,7 @@
 #include "base/util/cleanup.h"
 #include "replication/apply/apply.h"
 #include "replication/apply/apply_time.h"
+#include "replication/apply/user/apply_device_password.h"
 #include "replication/raft/level.h"
 
 enum {
@@ -112,6 +113,7 @@ static void tokenrow_put(struct apply *a, const Store__TokenPut *c)
     token.expires_us = c->expires_us;
     token.created_us = a->stamp_us;
     token.index = a->index;
+    token.device_password = c->device_password;
     row->fresh = &token;
     keyspace_token(&a->key, a->group, span_text(c->user), span_of(c->agent.data, c->agent.len));
     apply_put(a, KEYSPACE_TOKENS, &row->base);
@@ -174,6 +176,7 @@ static void tokenrow_revoke(struct apply *a, const Store__TokensRevoke *c)
         row->revoked_index = a->index;
         apply_user_put(a, user, row);
     }
+    apply_device_password_revoke(a, c->user, c->resource);
 }
 
 void apply_token_command(struct apply *a, const Store__Command *c)
@@ -182,6 +185,8 @@ void apply_token_command(struct apply *a, const Store__Command *c)
         tokenrow_put(a, c->token_put);
     else if (c->body_case == STORE__COMMAND__BODY_TOKEN_USE)
         tokenrow_use(a, c->token_use);
+    else if (c->body_case == STORE__COMMAND__BODY_DEVICE_PASSWORD_CHANGE)
+        apply_device_password_change(a, c->device_password_change);
     else
         tokenrow_revoke(a, c->tokens_revoke);
 }

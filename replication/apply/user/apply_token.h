@@ -18,7 +18,7 @@ enum {
     APPLY_TOKEN_CLIENTS_MAX = 20, /* per user, unless the command sets it */
 };
 
-/* TokenPut, TokenUse or TokensRevoke. */
+/* TokenPut, TokenUse, TokensRevoke or DevicePasswordChange. */
 void apply_token_command(struct apply *a, const Store__Command *c);
 
 /* Deletes all tokens of the user. */

@@ -142,6 +142,7 @@ void apply_users_restore(struct apply *a, struct span user, Store__UserRow *row)
 {
     if (!row->first_created_us)
         row->first_created_us = row->created_us;
+    row->device_passwords.len = 0;
     row->created_us = a->stamp_us;
     row->roster_index = row->block_index = row->credentials_index = a->index;
     apply_user_put(a, user, row);
@@ -189,6 +190,7 @@ static void directory_replace(struct apply *a, const Store__UserPut *c, Store__U
         apply_event(a, c->is_disabled ? "user.disabled" : "user.enabled", user, SPAN_NONE);
     }
     row->credentials_index = a->index;
+    row->device_passwords.len = 0;
     apply_user_put(a, user, row);
     directory_revoke(a, c->user, row);
 }
@@ -336,6 +338,7 @@ void apply_users_account_with_id(struct apply *a, char *user,
     }
     if (row && row->is_im_disabled != account->is_im_disabled) {
         row->is_im_disabled = account->is_im_disabled;
+        row->device_passwords.len = 0;
         apply_user_put(a, span_text(user), row);
         if (!is_new && row->is_im_disabled)
             directory_revoke(a, user, row);

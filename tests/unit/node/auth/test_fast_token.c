@@ -47,7 +47,7 @@ static void tokens_issued(const struct fast_token_grant *given, void *arg)
 static bool issue(const char *agent, enum hashed_token_kind kind, uint64_t credentials)
 {
     const unsigned before = answer_count;
-    (void)fast_token_issue(tokens, SPAN(ALICE), span_text(agent), kind, credentials,
+    (void)fast_token_issue(tokens, SPAN(ALICE), span_text(agent), kind, credentials, 0,
                            tokens_issued, NULL);
     assert_int_equal(answer_count, before);
     IMWORLD_UNTIL(&world, answer_count > before);
@@ -250,7 +250,7 @@ static void cancelled_calls_do_not_call_back(void **state)
     t.token = grant.text;
     (void)show(t); /* the first use proposes a command */
     fast_token_cancel(fast_token_issue(tokens, SPAN(ALICE), SPAN("u3"), HASHED_TOKEN_UNBOUND,
-                                       credentials, tokens_issued, NULL));
+                                       credentials, 0, tokens_issued, NULL));
     assert_int_equal(answer_count, before);
     assert_int_equal(show_simply(grant.text), SASL_CONDITION_NONE);
     assert_int_equal(answer_count, before + 1);

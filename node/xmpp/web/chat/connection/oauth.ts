@@ -18,6 +18,7 @@ import { CLIENT_ID, readUser } from "./uds";
 const REDIRECT_URI = `${location.origin}/chat/`;
 const REFRESH_AT = 0.5; // of the access token's lifetime
 const CHECK_MS = 30_000;
+const NEW_LOGIN_S = 60;
 
 interface Pending {
   jid: string;
@@ -63,6 +64,11 @@ async function grant(
   };
 }
 
+/** At the next login, the identity provider must not rely on its own session. */
+export function requireNewLogin(): void {
+  localStorage.setItem("max-age", String(NEW_LOGIN_S));
+}
+
 /** Leaves the page. */
 export async function begin(
   jid: string,
@@ -87,6 +93,8 @@ export async function begin(
     login_hint: typed,
     ui_locales: language,
   });
+  const maxAge = localStorage.getItem("max-age");
+  if (maxAge) query.set("max_age", maxAge);
   location.assign(`${home.bases[0]}/ssosp/oauth/authorize?${query}`);
 }
 
@@ -114,6 +122,7 @@ export async function finish(): Promise<Account | undefined> {
     code_verifier: verifier,
     redirect_uri: REDIRECT_URI,
   });
+  localStorage.removeItem("max-age");
   return {
     id: crypto.randomUUID(),
     jid,

@@ -15,6 +15,7 @@ export const NS = {
   conference: "jabber:x:conference",
   correct: "urn:xmpp:message-correct:0",
   data: "jabber:x:data",
+  devicePasswords: "urn:presenced:device-passwords:0",
   discoInfo: "http://jabber.org/protocol/disco#info",
   displayed: "urn:xmpp:mds:displayed:0",
   fallback: "urn:xmpp:fallback:0",

@@ -2,7 +2,7 @@
 // The start and the end of a session. A new session trusts nothing that the page had before: it reads the
 // contacts, the list, the rooms and the open conversation from the server again.
 import { forgetAccount, load, logouts, returnToLogin } from "../connection/account";
-import { keepFresh, revoke } from "../connection/oauth";
+import { keepFresh, requireNewLogin, revoke } from "../connection/oauth";
 import type { Stream } from "../connection/stream";
 import { changePassword } from "../connection/uds";
 import { NS, stx } from "../connection/xml";
@@ -67,6 +67,11 @@ async function leave(notice: string): Promise<void> {
 export function logOut(): Promise<void> {
   logouts.postMessage(me);
   return leave("");
+}
+
+export function signInAgain(): Promise<void> {
+  requireNewLogin();
+  return leave(t("Sign in again, and then make the device password."));
 }
 
 /** The server ends the user's sessions as the change succeeds. */

@@ -12,6 +12,7 @@ import { blocked, setBlocked } from "../state/roster";
 import { changeOwnPassword } from "../state/session";
 import { changedNow } from "../state/store";
 import { Avatar } from "./avatar";
+import { DevicePasswordSettings } from "./device_passwords";
 import { BrowserSettings } from "./installed";
 import { Dialog, Field, FormDialog, show } from "./layers";
 
@@ -235,6 +236,7 @@ function Settings() {
         <Notifications />
         <AutomaticAway />
         <BrowserSettings />
+        <DevicePasswordSettings />
         <section>
           <h3 class="caption">{t("Appearance")}</h3>
           <Choice<Preferences["theme"]>

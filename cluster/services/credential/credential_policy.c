@@ -1,0 +1,68 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/services/credential/credential_policy.h"
+
+#include "base/util/cleanup.h"
+#include "cluster/services/config/cluster_settings.h"
+#include "cluster/services/edge/edge_policy.h"
+#include "cluster/services/sso/sso_only.h"
+#include "cluster/services/sso/sso_site.h"
+
+static const char *policy_device_refusal(const struct statedb_view *view,
+                                         struct credential_policy_use use)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    struct cluster_settings settings;
+
+    if (use.place != CREDENTIAL_AT_CHAT)
+        return "A device password opens only chat";
+    cluster_settings_get(&settings, view);
+    if (settings.auth_device_passwords == 0)
+        return "Device passwords are turned off";
+    if (edge_policy_has(use.peer, EDGE_NO_PASSWORD) &&
+        !edge_policy_read(view, &arena)->device_passwords)
+        return "Device passwords are not accepted from outside";
+    return NULL;
+}
+
+/* The rules that are the same for all accounts. */
+static const char *policy_general_refusal(const struct statedb_view *view,
+                                          struct credential_policy_use use)
+{
+    const enum edge_flag no_password =
+        use.place == CREDENTIAL_AT_OAUTH_LOGIN ? EDGE_NO_FORM : EDGE_NO_PASSWORD;
+
+    if (use.kind == CREDENTIAL_DEVICE_PASSWORD)
+        return policy_device_refusal(view, use);
+    if (use.kind == CREDENTIAL_APPLICATION && edge_policy_has(use.peer, EDGE_OUTSIDE))
+        return "Application users cannot log in from outside";
+    if (use.kind == CREDENTIAL_PASSWORD && edge_policy_has(use.peer, no_password))
+        return "Passwords are not accepted from outside";
+    if (use.kind == CREDENTIAL_ACCESS_TOKEN && edge_policy_has(use.peer, EDGE_NO_TOKEN))
+        return "OAuth tokens are not accepted from outside";
+    return NULL;
+}
+
+static bool policy_needs_sso(const struct statedb_view *view, struct credential_policy_use use)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    const bool is_sip = use.kind == CREDENTIAL_SIP_PASSWORD;
+
+    if (!use.account ||
+        (use.kind != CREDENTIAL_PASSWORD && use.kind != CREDENTIAL_PASSWORD_TOKEN && !is_sip) ||
+        object_store_version(view, &kinds_sso_settings) == 0)
+        return false;
+    return sso_only_refuses(sso_site_settings(view, &arena), use.account, is_sip);
+}
+
+struct credential_policy_refusal credential_policy_check(const struct statedb_view *view,
+                                                         struct credential_policy_use use)
+{
+    const char *text = policy_general_refusal(view, use);
+
+    if (text)
+        return (struct credential_policy_refusal){LOGIN_REASON_NOT_ALLOWED, text};
+    if (policy_needs_sso(view, use))
+        return (struct credential_policy_refusal){LOGIN_REASON_SSO_ONLY,
+                                                  "This account must use single sign-on"};
+    return (struct credential_policy_refusal){LOGIN_REASON_NONE, NULL};
+}

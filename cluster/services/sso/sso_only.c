@@ -1,0 +1,228 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/services/sso/sso_only.h"
+
+#include "base/util/cleanup.h"
+#include "base/util/utf8.h"
+#include "cluster/services/config/cluster_settings.h"
+#include "cluster/services/core/services_context.h"
+#include "cluster/services/directory/directory_user.h"
+#include "cluster/services/ldap/ldap_auth.h"
+#include "cluster/services/sso/sso_site.h"
+#include "proto/rpc/object/kinds_telephony.h"
+#include "replication/raft/level.h"
+#include "replication/read/read.h"
+#include "replication/read/read_node.h"
+
+enum { LOCKOUTS_MAX = 1000 };
+
+/* The gravest first. */
+enum lockout_loss {
+    LOCKOUT_EVERYTHING,
+    LOCKOUT_CONSOLE,
+    LOCKOUT_SIP_PASSWORD,
+    LOCKOUT_PASSWORD,
+    LOCKOUT_NOTHING
+};
+
+static const struct {
+    const char *code, *text;
+} lockout_losses[LOCKOUT_NOTHING] = {
+    [LOCKOUT_EVERYTHING] = {"everything", "every login"},
+    [LOCKOUT_CONSOLE] = {"console", "the console"},
+    [LOCKOUT_SIP_PASSWORD] = {"sip-password", "the SIP password"},
+    [LOCKOUT_PASSWORD] = {"password", "the password"},
+};
+
+static bool lockout_is_recovery_user(const Admin__SingleSignOn *sso, const char *address)
+{
+    for (size_t i = 0; i < sso->n_recovery_users; i++)
+        if (strcmp(sso->recovery_users[i], address) == 0)
+            return true;
+    return false;
+}
+
+bool sso_only_refuses(const Admin__SingleSignOn *sso, const char *address, bool is_sip)
+{
+    return sso->only && !(is_sip && sso->sip_passwords) &&
+           !lockout_is_recovery_user(sso, address);
+}
+
+/* ---- Lockouts --------------------------------------------------------------------------- */
+
+struct lockout_scan {
+    const struct statedb_view *view;
+    const Admin__SingleSignOn *sso;
+    const Admin__IdentityProvider *provider; /* NULL: none logs users in to clients */
+    bool has_telephony;                      /* whose tokens may come from single sign-on */
+    uint64_t counts[LOCKOUT_NOTHING];
+    char **users[LOCKOUT_NOTHING]; /* the first LOCKOUTS_MAX of each */
+};
+
+/* Whether the user has the field by which the provider's logins are matched. */
+static bool lockout_is_matched(const Admin__IdentityProvider *provider,
+                               const Admin__EndUser *user)
+{
+    if (strcmp(provider->user_field, "mail") == 0)
+        return user->mail[0];
+    if (strcmp(provider->user_field, "directory-uri") == 0)
+        return user->directory_uri[0];
+    return strcmp(provider->user_field, "user-principal-name") != 0 ||
+           user->user_principal_name[0];
+}
+
+static enum lockout_loss lockout_loss_of(const struct lockout_scan *scan,
+                                         const Admin__EndUser *user)
+{
+    READ_OWNED Store__UserRow *account = NULL;
+
+    if (user->disabled || lockout_is_recovery_user(scan->sso, user->address) ||
+        read_user(scan->view, span_text(user->address), &account) != 1 || account->is_disabled)
+        return LOCKOUT_NOTHING;
+    const bool has_password =
+        account->n_verifiers > 0 ||
+        (user->ldap_directory[0] && ldap_auth_is_enabled(scan->view, user->ldap_directory));
+    if (has_password && !scan->has_telephony &&
+        !(scan->provider && lockout_is_matched(scan->provider, user)))
+        return LOCKOUT_EVERYTHING;
+    if (has_password && account->role[0] && !(scan->sso->provider[0] && scan->sso->console))
+        return LOCKOUT_CONSOLE;
+    if (user->has_sip_password && !scan->sso->sip_passwords)
+        return LOCKOUT_SIP_PASSWORD;
+    return has_password ? LOCKOUT_PASSWORD : LOCKOUT_NOTHING;
+}
+
+static int lockout_scan_users(struct lockout_scan *scan, struct arena *arena)
+{
+    struct cluster_settings settings;
+    int rc = 0;
+
+    cluster_settings_get(&settings, scan->view);
+    if (settings.oauth_enabled && scan->sso->provider[0])
+        (void)OBJECT_READ(scan->view, kinds_sso_provider, span_text(scan->sso->provider), arena,
+                          &scan->provider);
+    scan->has_telephony = object_store_any(scan->view, &kinds_telephony_cluster) == 1;
+    for (size_t i = 0; i < LOCKOUT_NOTHING; i++)
+        scan->users[i] = arena_zeroed(arena, LOCKOUTS_MAX * sizeof(char *));
+    DIRECTORY_USER_EACH (user, scan->view, SPAN(""), &rc) {
+        const enum lockout_loss loss = lockout_loss_of(scan, user);
+        if (loss != LOCKOUT_NOTHING && scan->counts[loss]++ < LOCKOUTS_MAX)
+            scan->users[loss][scan->counts[loss] - 1] =
+                arena_text(arena, span_text(user->address));
+    }
+    return rc;
+}
+
+/* NULL after a store error. */
+static Admin__Lockouts *lockout_list(const struct statedb_view *view,
+                                     const Admin__SingleSignOn *sso, struct arena *arena)
+{
+    CLEANUP(strbuf_done) struct strbuf summary = {0};
+    struct lockout_scan scan = {.view = view, .sso = sso};
+    Admin__Lockouts *list = object_value_new(&admin__lockouts__descriptor, arena);
+
+    if (lockout_scan_users(&scan, arena) < 0)
+        return NULL;
+    list->users = arena_zeroed(arena, LOCKOUTS_MAX * sizeof(void *));
+    for (size_t i = 0; i < LOCKOUT_NOTHING; i++) {
+        const uint64_t count = scan.counts[i];
+        list->total += count;
+        if (count)
+            strbuf_printf(&summary, "%s%.40s", summary.size ? "; " : "", scan.users[i][0]);
+        if (count > 1)
+            strbuf_printf(&summary, " and %llu more", (unsigned long long)count - 1);
+        if (count)
+            strbuf_printf(&summary, " would lose %s", lockout_losses[i].text);
+        for (size_t k = 0; k < count && list->n_users < LOCKOUTS_MAX; k++) {
+            Admin__Lockout *row = object_value_new(&admin__lockout__descriptor, arena);
+            row->user = scan.users[i][k];
+            row->loses = UNCONST(lockout_losses[i].code);
+            list->users[list->n_users++] = row;
+        }
+    }
+    list->summary = arena_text(arena, strbuf_span(&summary));
+    utf8_repair(list->summary);
+    return list;
+}
+
+void sso_only_list_lockouts(struct rpc_call *call, const Admin__ListLockoutsRequest *request)
+{
+    (void)request;
+    if (!services_context_has_directory(call))
+        return;
+    const struct statedb_view *view = services_context_view(call);
+    const Admin__Lockouts *list =
+        lockout_list(view, sso_site_settings(view, &call->arena), &call->arena);
+    if (list)
+        rpc_call_finish(call, &list->base);
+    else
+        rpc_call_fail(call, RPC_STATUS_UNAVAILABLE, NULL, "the store cannot be read");
+}
+
+/* ---- The configuration ------------------------------------------------------------------ */
+
+static bool lockout_resolve_recovery_users(struct object_edit *edit, Admin__SingleSignOn *sso)
+{
+    char **addresses = arena_zeroed(edit->arena, (sso->n_recovery_users + 1) * sizeof(char *));
+
+    for (size_t i = 0; i < sso->n_recovery_users; i++) {
+        Admin__EndUser *user = NULL;
+        if (directory_user_find(edit->view, span_text(sso->recovery_users[i]), edit->arena,
+                                &user) != 1)
+            return object_value_fail(
+                &edit->error, RPC_STATUS_INVALID_ARGUMENT, "presencectl user list",
+                "the recovery account \"%.200s\" is no user of this cluster",
+                sso->recovery_users[i]);
+        addresses[i] = user->address;
+    }
+    sso->recovery_users = addresses;
+    return true;
+}
+
+bool sso_only_stage(struct object_edit *edit)
+{
+    Admin__SingleSignOn *sso = edit->object;
+    const Admin__SingleSignOn *former = edit->former;
+
+    if (!lockout_resolve_recovery_users(edit, sso))
+        return false;
+    /* Lockouts are accepted anew each time. */
+    if (!sso->only && former && former->only)
+        sso->accept_lockouts = false;
+    if ((sso->only || sso->n_recovery_users) &&
+        !read_node_has_level(edit->view, LEVEL_SSO_ONLY))
+        return object_value_fail(&edit->error, RPC_STATUS_FAILED_PRECONDITION,
+                                 "upgrade all nodes first",
+                                 "a node of an earlier release would still accept passwords");
+    if (!sso->only || (former && former->only))
+        return true;
+    const Admin__Lockouts *list = lockout_list(edit->view, sso, edit->arena);
+    if (!list)
+        return object_value_fail(&edit->error, RPC_STATUS_UNAVAILABLE, NULL,
+                                 "the store cannot be read");
+    if (!sso->n_recovery_users)
+        edit->warning = "there is no recovery account, so nobody can use the console while the "
+                        "identity provider is down";
+    return list->total == 0 || sso->accept_lockouts ||
+           object_value_fail(&edit->error, RPC_STATUS_FAILED_PRECONDITION,
+                             "see presencectl sso lockouts, then add --accept-lockouts", "%s",
+                             list->summary);
+}
+
+void sso_only_follow_user(const struct statedb_view *view, struct object_batch *batch,
+                          const char *from, const char *to)
+{
+    Admin__SingleSignOn sso = *sso_site_settings(view, &batch->arena);
+    size_t kept = 0;
+
+    if (!lockout_is_recovery_user(&sso, from))
+        return;
+    for (size_t i = 0; i < sso.n_recovery_users; i++) {
+        char *address = sso.recovery_users[i];
+        if (strcmp(address, from) != 0)
+            sso.recovery_users[kept++] = address;
+        else if (to)
+            sso.recovery_users[kept++] = UNCONST(to);
+    }
+    sso.n_recovery_users = kept;
+    (void)object_batch_put(batch, &kinds_sso_settings, &sso, OBJECT_BATCH_REPLACE);
+}
