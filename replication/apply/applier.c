@@ -41,6 +41,7 @@
 #include "replication/apply/user/apply_account.h"
 #include "replication/apply/user/apply_block.h"
 #include "replication/apply/user/apply_contact_group.h"
+#include "replication/apply/user/apply_device_password.h"
 #include "replication/apply/user/apply_item.h"
 #include "replication/apply/user/apply_member_rows.h"
 #include "replication/apply/user/apply_policy.h"
@@ -516,6 +517,7 @@ static void applier_dispatch(struct apply *a, const Store__Command *c)
         return;
     case STORE__COMMAND__BODY_OBJECT_CHANGE:
         apply_shared_object_change(a, c->object_change);
+        apply_device_password_end_leavers(a, c->object_change);
         return;
     default:
         applier_dispatch_cluster(a, c);

@@ -147,6 +147,7 @@ static const struct command_level_rule level_rules[] = {
     {STORE__COMMAND__BODY_SESSION_CLAIM, &store__session_claim__descriptor, "device_password",
      5},
     {STORE__COMMAND__BODY_PEER_CHANGE, &peering__move_part__descriptor, "device_passwords", 5},
+    {STORE__COMMAND__BODY_OBJECT_CHANGE, &store__object_op__descriptor, "leaver", 5},
     {0, &store__user_row__descriptor, "device_passwords", 5},
     {STORE__COMMAND__BODY_TOKEN_PUT, &store__token_put__descriptor, "device_password", 5},
     {STORE__COMMAND__BODY_TOKENS_REVOKE, &store__tokens_revoke__descriptor, "resource", 5},

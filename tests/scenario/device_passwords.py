@@ -19,7 +19,7 @@ from cases import case, expect, wait_for
 from devices import is_open, listed, make, plain, request
 from occupant import form
 from people import condition
-from provisioning import ctl_json
+from provisioning import Telephony, add_app_user, ctl_json
 from push_providers import KEY_ID, TEAM, TOPIC, Providers
 from server import DOMAIN, PASSWORD, Cluster, Server
 from sip_site import records
@@ -184,6 +184,39 @@ def every_end_of_access_ends_them():
         catch_up()
         expect_ended(*clients)
         expect(not ctl_json(n1, "device-password", "list", user).get("devicePasswords"), user)
+
+
+@case
+def a_telephony_cluster_logs_the_user_in_and_ends_them():
+    n1 = site().n1
+    with contextlib.closing(Telephony(pki=n1.pki)) as t1:
+        for node in (t1.start(), n1):
+            node.add_users("tess", "theo")
+        provider = devices.enable(t1)
+        add_app_user(t1, "axl", "axl")
+        n1.ctl("telephony", "add", "t1", "--address", t1.address, "--axl-user", "axl",
+               "--ca-certificate", n1.pki / "ca.pem", "--axl-password-stdin",
+               stdin=PASSWORD.format("axl"))
+        n1.ctl("telephony", "sync", "t1")
+        webs = {user: tokens.token_login(n1, devices.sso_tokens(t1, provider, user)["access_token"])
+                for user in ("tess", "theo")}
+        leaving = Phone(webs["tess"], "tess", "phone"), Softphone(webs["tess"], "tess", "softphone")
+        staying = Phone(webs["theo"], "theo", "phone")
+        t1.ctl("oauth", "revoke", "theo")
+        t1.ctl("user", "disable", "tess")
+        n1.ctl("telephony", "sync", "t1")
+        expect_ended(*leaving)
+        expect_working(staying)
+
+        t1.ctl("sso", "update", "--provider", "")
+        by_password = tokens.oauthbearer(tokens.get_tokens(t1, "theo")["access_token"])
+        expect(tokens.attempt(n1, by_password) == "success")
+        n1.ctl("sso", "update", "--only", "--accept-lockouts")
+        try:
+            expect(tokens.attempt(n1, by_password) == "not-authorized")
+        finally:
+            n1.ctl("sso", "update", "--only", "false")
+            n1.ctl("telephony", "remove", "t1", "--yes")
 
 
 @case

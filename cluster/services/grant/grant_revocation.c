@@ -8,6 +8,8 @@
 #include "base/util/macros.h"
 #include "proto/rpc/object/kinds_oauth.h"
 #include "proto/rpc/object/object_rules.h"
+#include "replication/raft/level.h"
+#include "replication/read/read_node.h"
 #include "replication/read/read_time.h"
 
 /* Object names. An address has no space, and clients compare without regard to case.
@@ -158,21 +160,21 @@ void grant_revocation_stage_client(struct object_batch *batch, const char *clien
     (void)revocation_stage_now(batch, "client", "", client_id, 0);
 }
 
-static void revocation_stage_logout(struct object_batch *batch, const char *login_id,
-                                    uint64_t revoked_ms)
+static Store__ObjectOp *revocation_stage_logout(struct object_batch *batch,
+                                                const char *login_id, uint64_t revoked_ms)
 {
     const uint64_t ended_s = monoclock_wall_us() / 1000000 + REVOCATION_ENDED_S;
     (void)revocation_stage(
         batch, revocation_name(REVOCATION_LOGOUT, span_text(login_id), "", &batch->arena),
         revoked_ms, revoked_ms / 1000 + REVOCATION_LOGOUT_KEEP_S);
     (void)revocation_stage_now(batch, REVOCATION_ENDED, login_id, "", ended_s);
-    (void)revocation_stage_now(batch, REVOCATION_ENDED, "", "", ended_s);
+    return revocation_stage_now(batch, REVOCATION_ENDED, "", "", ended_s);
 }
 
 void grant_revocation_stage_logout(struct object_batch *batch, const char *login_id)
 {
     Admin__TokenRevocation recent = ADMIN__TOKEN_REVOCATION__INIT;
-    revocation_stage_logout(batch, login_id, monoclock_wall_us() / 1000);
+    (void)revocation_stage_logout(batch, login_id, monoclock_wall_us() / 1000);
     recent.login_id = arena_text(&batch->arena, span_text(login_id));
     revocation_stage_recent(batch, &recent);
 }
@@ -272,7 +274,18 @@ void grant_revocation_stage_logout_copy(const struct statedb_view *view,
                                         uint64_t revoked_ms)
 {
     if (revocation_find(view, REVOCATION_LOGOUT, span_text(login_id), "", revoked_ms) == 0)
-        revocation_stage_logout(batch, login_id, revoked_ms);
+        (void)revocation_stage_logout(batch, login_id, revoked_ms);
+}
+
+void grant_revocation_stage_leaver_copy(const struct statedb_view *view,
+                                        struct object_batch *batch, const char *address,
+                                        uint64_t revoked_ms)
+{
+    if (revocation_find(view, REVOCATION_LOGOUT, span_text(address), "", revoked_ms) != 0)
+        return;
+    Store__ObjectOp *op = revocation_stage_logout(batch, address, revoked_ms);
+    if (read_node_has_level(view, LEVEL_DEVICE_PASSWORDS))
+        op->leaver = arena_text(&batch->arena, span_text(address));
 }
 
 /* prefix: the scope and a space. */

@@ -83,6 +83,12 @@ void grant_revocation_stage_client_copy(const struct statedb_view *view,
                                         struct object_batch *batch, const char *issuer,
                                         const Admin__TokenRevocation *copy);
 
+/* A user has left the telephony cluster: ends the sessions of the user's tokens, and the device
+ * passwords, unless that is known. */
+void grant_revocation_stage_leaver_copy(const struct statedb_view *view,
+                                        struct object_batch *batch, const char *address,
+                                        uint64_t revoked_ms);
+
 /* The TokenRevocations of users, clients and grants from the last day, newest first. Returns 0
  * or a store error. */
 int grant_revocation_list_recent(const struct statedb_view *view, object_store_fn each,

@@ -162,7 +162,7 @@ static void sharing_import_one(const struct statedb_view *view, struct span clus
         if (user->ldap_id[0])
             copy.ldap_id = user->ldap_id;
         if (json_is_true(json_object_get(entry, "left")))
-            grant_revocation_stage_logout_copy(view, batch, user->address, copy.revoked_ms);
+            grant_revocation_stage_leaver_copy(view, batch, user->address, copy.revoked_ms);
     }
     grant_revocation_stage_copy(view, batch, &copy);
 }

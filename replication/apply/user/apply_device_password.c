@@ -131,6 +131,14 @@ void apply_device_password_revoke(struct apply *a, char *user, const char *resou
             (void)device_list_revoke(a, user, account, sessions[i]->device_password);
 }
 
+void apply_device_password_end_leavers(struct apply *a, const Store__ObjectChange *c)
+{
+    for (size_t i = 0; i < MIN(c->n_ops, a->result->n_rows); i++)
+        if (c->ops[i]->leaver[0] && a->result->rows[i] == STORE__RESULT__OUTCOME__DONE &&
+            apply_is_bare(span_text(c->ops[i]->leaver)))
+            apply_device_password_revoke(a, c->ops[i]->leaver, "");
+}
+
 void apply_device_password_rename(struct apply *a, Store__UserRow *account)
 {
     const Store__DevicePasswords *list = read_device_password_list(account, a->arena);

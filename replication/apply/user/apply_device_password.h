@@ -17,6 +17,9 @@ void apply_device_password_change(struct apply *a, const Store__DevicePasswordCh
 /* Revokes all of a user's, or, with a resource, the one of that session. */
 void apply_device_password_revoke(struct apply *a, char *user, const char *resource);
 
+/* After an ObjectChange: revokes all of the leavers that its operations name. */
+void apply_device_password_end_leavers(struct apply *a, const Store__ObjectChange *c);
+
 /* Ends those of softphones, whose digests include the user's name. The caller stores the row.
  */
 void apply_device_password_rename(struct apply *a, Store__UserRow *account);
