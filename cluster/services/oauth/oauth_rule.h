@@ -13,4 +13,4 @@ struct statedb_view;
 struct login_rule oauth_rule_read(const struct statedb_view *view, struct arena *arena);
 
 /* Names the issuers whose tokens cannot meet the rule. */
-void oauth_rule_check(struct check_report *report);
+void oauth_rule_check(struct check_report *c);
