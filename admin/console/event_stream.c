@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/console/event_stream.h"
 
+#include "admin/core/stream_share.h"
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -22,7 +23,6 @@ enum {
     EVENT_INTERVAL_MS = 1000,
     EVENT_HISTORY = 600,    /* samples */
     EVENT_SECONDS_MAX = 60, /* maximum duration of a stream */
-    EVENT_WATCHERS_MAX = 64,
     EVENT_QUEUED_MAX =
         64 << 10, /* bytes that wait for one client before events are held back */
 };
@@ -53,7 +53,7 @@ struct event_stream {
     struct event_topic *topics; /* one for each kind, then the settings */
     size_t kind_count;
     struct strbuf settings; /* as last seen */
-    struct event_watcher watchers[EVENT_WATCHERS_MAX];
+    struct event_watcher watchers[STREAM_SHARE_MAX];
 };
 
 /* ---- Sampling --------------------------------------------------------------------------- */
@@ -142,7 +142,7 @@ static void event_tick(struct wheel_timer *timer, void *arg)
     Admin__ClusterStatus *status = admin_status_describe(s->services, &arena);
     event_take_sample(s, status);
     event_find_changes(s);
-    for (struct event_watcher *w = s->watchers; w < s->watchers + EVENT_WATCHERS_MAX; w++) {
+    for (struct event_watcher *w = s->watchers; w < s->watchers + STREAM_SHARE_MAX; w++) {
         if (w->call && !rpc_call_is_authorized(w->call))
             event_end(w->call);
         if (w->call && http_msg_queued(w->call->exchange) <= EVENT_QUEUED_MAX)
@@ -167,15 +167,16 @@ static void event_watch(struct rpc_call *call, const Admin__WatchEventsRequest *
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL, "Last-Event-ID is not a number");
         return;
     }
-    struct event_watcher *w = s->watchers;
-    while (w < s->watchers + EVENT_WATCHERS_MAX && w->call)
-        w++;
-    if (w == s->watchers + EVENT_WATCHERS_MAX) {
-        rpc_call_fail(call, RPC_STATUS_RESOURCE_EXHAUSTED,
-                      "close a console, or ask another node",
-                      "this node already serves %d event streams", EVENT_WATCHERS_MAX);
+    struct stream_share share = {0};
+    struct event_watcher *w = NULL;
+    for (struct event_watcher *each = s->watchers; each < s->watchers + STREAM_SHARE_MAX;
+         each++)
+        if (each->call)
+            stream_share_count(&share, call, each->call);
+        else
+            w = each;
+    if (!stream_share_admit(share, call) || !w)
         return;
-    }
     while (first > 0 && s->tick - first < EVENT_HISTORY &&
            s->samples[(first - 1) % EVENT_HISTORY].time_us > after)
         first--;

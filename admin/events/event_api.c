@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "admin/core/stream_share.h"
 #include "admin/events/event_reader.h"
 #include "admin/events/presence_api.h"
 #include "base/event/loop.h"
@@ -12,7 +13,6 @@
 #include "presenced/admin/v1/presence.rpc.h"
 
 enum {
-    EVENT_API_STREAMS_MAX = 64,
     EVENT_API_SECONDS_MAX = 60,
     EVENT_API_TICK_MS = 200,
     EVENT_API_BUSY_TICK_MS = 10, /* while a reader catches up */
@@ -140,12 +140,12 @@ static void event_api_watch(struct rpc_call *call,
         presence_api_fail_unavailable(call);
         return;
     }
-    if (api->stream_count == EVENT_API_STREAMS_MAX) {
-        rpc_call_fail(call, RPC_STATUS_RESOURCE_EXHAUSTED, "ask another node",
-                      "this node already serves %d streams of named events",
-                      EVENT_API_STREAMS_MAX);
+    struct stream_share share = {0};
+    for (const struct event_api_stream *open = LIST_FIRST(&api->streams); open;
+         open = LIST_NEXT(open, entry))
+        stream_share_count(&share, call, open->reader.call);
+    if (!stream_share_admit(share, call))
         return;
-    }
     struct event_api_stream *s = arena_zeroed(&call->arena, sizeof(*s));
     if (!event_reader_open(&s->reader, call, request))
         return;

@@ -111,11 +111,15 @@ def events_report_changes_and_resume():
 
 @case
 def event_streams_are_limited():
-    with contextlib.ExitStack() as streams:
-        answers = [streams.enter_context(get("/v1/events", stream=True)) for _ in range(65)]
-        refused = [answer.text for answer in answers if not answer.ok]
-        expect(refused and "64 event streams" in refused[0], refused)
-    wait_for("free stream", lambda: get("/v1/events?seconds=1").ok, 60)
+    token = node().ctl("apitoken", "add", "other", "--role", "viewer").stdout.strip()
+    other = {"is_admin": False, "headers": {"Authorization": f"Bearer {token}"}}
+    for path in ("/v1/events", "/v1/events:follow"):
+        with contextlib.ExitStack() as streams:
+            answers = [streams.enter_context(get(path, stream=True)) for _ in range(65)]
+            refused = [answer.text for answer in answers if not answer.ok]
+            expect(refused and "64 event streams" in refused[0], refused)
+            expect(get(f"{path}?seconds=1", **other).ok, "one caller has taken all streams")
+        wait_for("free stream", lambda path=path: get(f"{path}?seconds=1").ok, 60)
 
 
 def step(page, name, button, values=None):
