@@ -417,5 +417,18 @@ def refused_members_of_a_team_are_named():
     wire.wait_message("up")
 
 
+@case
+def an_administrator_removes_every_address_that_the_room_lists():
+    owner = online(*people("owner"))
+    room = create(owner, "Owner", persistentroom=1)
+    for address, affiliation in (("dave@other.example", "outcast"), ("other.example", "none")):
+        items = f"<item affiliation='member' jid='{address}'/>"
+        expect(owner.ask(f"<query xmlns='{MUC}#admin'>{items}</query>", "set", room).get("type") == "result")
+        ctl("room", "affiliate", room, address, affiliation)
+    shown = ctl("room", "show", room).stdout
+    expect(shown.count("other.example") == 1 and "outcast" in shown, shown)
+    refused("not served", "room", "affiliate", room, "erin@other.example", "member")
+
+
 if __name__ == "__main__":
     sys.exit(cases.main(close))
