@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/users/admin_webhook.h"
 
+#include <inttypes.h>
 #include <openssl/sha.h>
 
 #include "admin/users/webhook_status.h"
@@ -28,6 +29,7 @@
 
 enum { WEBHOOK_SECRET_SIZE = 24 }; /* random bytes */
 
+#define WEBHOOK_ROOM   "room " /* in bound_at, before the index of its creation */
 #define WEBHOOK_NOTICE "copy the URL now; it is not shown again: "
 
 static char *webhook_verifier(struct span secret, struct arena *arena)
@@ -91,10 +93,27 @@ static Store__RoomRow *webhook_read_room(const struct statedb_view *view, const 
                                                                                   : NULL;
 }
 
-static bool webhook_check_room(struct object_edit *edit, const char *name)
+/* Identifies the room, and not a namesake that is created or restored later. */
+static char *webhook_room_identity(const Store__RoomRow *row, struct arena *arena)
 {
+    CLEANUP(strbuf_done) struct strbuf text = {0};
+
+    strbuf_printf(&text, WEBHOOK_ROOM "%" PRIu64, row->created_index);
+    return arena_text(arena, strbuf_span(&text));
+}
+
+static bool webhook_has_room_identity(const Admin__Webhook *hook)
+{
+    return span_has_prefix(span_text(hook->bound_at), SPAN(WEBHOOK_ROOM));
+}
+
+static bool webhook_check_room(struct object_edit *edit, Admin__Webhook *hook)
+{
+    const char *name = hook->room;
     READ_OWNED Store__RoomRow *row = webhook_read_room(edit->view, name, edit->arena);
 
+    if (row)
+        hook->bound_at = webhook_room_identity(row, edit->arena);
     return (row && !row->config->is_passing) ||
            object_value_fail(
                &edit->error, RPC_STATUS_FAILED_PRECONDITION, "presencectl room list",
@@ -116,7 +135,9 @@ bool admin_webhook_follow(const struct statedb_view *view, Admin__Webhook *hook,
 
     if (hook->room[0]) {
         READ_OWNED Store__RoomRow *row = webhook_read_room(view, hook->room, arena);
-        return row && row->created_index < team.index;
+        return row && (webhook_has_room_identity(hook)
+                           ? strcmp(hook->bound_at, webhook_room_identity(row, arena)) == 0
+                           : row->created_index < team.index);
     }
     if (hook->team[0] && read_removal_find_team(view, &team, arena, &place) == 0 && place.name)
         hook->team = place.name;
@@ -134,8 +155,11 @@ static bool webhook_check_destination(struct object_edit *edit, Admin__Webhook *
         object_value_equal(edit->former, hook, "user") &&
         object_value_equal(edit->former, hook, "team") &&
         (!hook->enabled || object_value_equal(edit->former, hook, "enabled"))) {
+        const Admin__Webhook *former = edit->former;
         hook->bound_at =
-            arena_text(edit->arena, decimal_text(edit->arena, webhook_bound_at(edit->former)));
+            arena_text(edit->arena, webhook_has_room_identity(former)
+                                        ? span_text(former->bound_at)
+                                        : decimal_text(edit->arena, webhook_bound_at(former)));
         return true;
     }
     object_value_clear(hook, "bound_at");
@@ -143,7 +167,7 @@ static bool webhook_check_destination(struct object_edit *edit, Admin__Webhook *
         return object_value_fail(&edit->error, RPC_STATUS_INVALID_ARGUMENT, NULL,
                                  "give one of room, user and team, and leave the others empty");
     if (hook->room[0])
-        return webhook_check_room(edit, hook->room);
+        return webhook_check_room(edit, hook);
     if (hook->team[0])
         return read_team(edit->view, hook->team, &team) == 1 ||
                object_value_fail(&edit->error, RPC_STATUS_FAILED_PRECONDITION,

@@ -94,8 +94,10 @@ enum {
     LEVEL_ROOM_MAKERS = 5,        /* a room forgets its creator when that user is removed */
     LEVEL_SPOOLED_RECIPIENTS = 5, /* a spooled message names the sessions that confirmed it */
     LEVEL_SECOND_FACTOR = 5,
-    LEVEL_JOB_JOURNAL = 5,     /* a bulk job notes its changes, and can be undone */
-    LEVEL_COMPLETE_EVENTS = 5, /* of sessions' IDs, and of all changes of a room */
+    LEVEL_LOOKALIKE_NICKS = 5, /* the nicks of the server and of webhooks are reserved widely */
+    LEVEL_PEER_WITHDRAWALS = 5, /* moderations and purges reach a room's mirrors */
+    LEVEL_JOB_JOURNAL = 5,      /* a bulk job notes its changes, and can be undone */
+    LEVEL_COMPLETE_EVENTS = 5,  /* of sessions' IDs, and of all changes of a room */
     LEVEL_WEBHOOK_STATUS = 5,
     LEVEL_DEVICE_PASSWORDS = 5,
     LEVEL_SSO_ONLY = 5,

@@ -68,7 +68,8 @@ def expect_size_limit(url):
 def a_room_shows_its_name_and_a_hold_covers_it():
     node().ctl("archive", "keep", "hold", "alice")
     alice = signed_in(node(), "alice")
-    for nick, kind in (("CI (webhook)", "error"), ("CI(Webhook)", "error"), ("alice", None)):
+    imitations = ("CI (webhook)", "CI(Webhook)", "CI (w\u0435bhook)", DOMAIN.title(), f"{DOMAIN} ")
+    for nick, kind in (*((nick, "error") for nick in imitations), ("alice", None)):
         alice.send(f"<presence to='{ROOM}/{nick}'><x xmlns='http://jabber.org/protocol/muc'/>"
                    "</presence>")
         answer = alice.until(lambda e, nick=nick: e.get("from") == f"{ROOM}/{nick}")
@@ -97,6 +98,22 @@ def a_namesake_gets_nothing():
     node().ctl("team", "join", "research", "alice")
     node().ctl("team", "link", "research", "lab")
     post(url, "for the merged team")
+
+
+@case
+def an_older_room_that_is_restored_gets_nothing():
+    node().ctl("room", "add", "desk", "alice")
+    node().ctl("room", "remove", "desk", "--yes")
+    first = ctl_json(node(), "deleted", "list")
+    node().ctl("room", "add", "desk", "bob")
+    url = add("Desk", "--room", "desk")
+    node().ctl("webhook", "update", "Desk", "--per-minute", "100")
+    post(url, "for the second")
+    node().ctl("room", "remove", "desk", "--yes")
+    (removal,) = [one for one in first["deletions"] if one["name"].startswith("desk@")]
+    node().ctl("deleted", "restore", "room", "desk", "--id", removal["id"])
+    expect(ctl_json(node(), "webhook", "show", "Desk")["status"] == "destination lost")
+    node().ctl("webhook", "remove", "Desk", "--yes")
 
 
 @case

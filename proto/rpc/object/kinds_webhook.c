@@ -18,7 +18,9 @@ static const struct object_field webhook_fields[] = {
      .max = 1024},
     {"verifier", "The hash of the URL's secret.",
      .flags = OBJECT_SECRET | OBJECT_READ_ONLY | OBJECT_UNIQUE},
-    {"bound_at", "The log index at which it got its destination; empty: its version.",
+    {"bound_at",
+     "Its room's identity, or the log index at which it got its destination; empty: its "
+     "version.",
      .flags = OBJECT_SECRET | OBJECT_READ_ONLY},
     {"status", "ok, unused, disabled, refusing (its last post), or destination lost.",
      .flags = OBJECT_READ_ONLY | OBJECT_COLUMN, .section = "Status"},
