@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/console/event_stream.h"
 
-#include "admin/core/stream_share.h"
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "admin/core/stream_share.h"
 #include "admin/system/admin_status.h"
 #include "base/event/loop.h"
 #include "base/sys/metric.h"

@@ -14,7 +14,6 @@
 #include "cluster/services/core/services_propose.h"
 #include "cluster/services/directory/archive_policy.h"
 #include "cluster/services/directory/directory_account.h"
-#include "cluster/services/directory/directory_home.h"
 #include "cluster/services/object/object_rpc.h"
 #include "cluster/services/object/object_secret.h"
 #include "presenced/admin/v1/admin.rpc.h"
@@ -512,30 +511,6 @@ static void admin_room_update(struct rpc_call *call, const Admin__UpdateRoomRequ
     room_propose(call, &change, room_changed);
 }
 
-/* An address that the room lists, one at a component or another server, or that of a user here
- * or at a peer. On error, fails the call. */
-static const char *room_member_address(struct rpc_call *call, const char *room,
-                                       const char *text)
-{
-    const struct statedb_view *view = services_context_view(call);
-    const struct span domain = span_text(directory_account_domain(call));
-    READ_OWNED Store__RoomMemberRow *member = NULL;
-    struct directory_home home;
-    struct address address;
-
-    if (address_parse_in(span_text(text), &call->arena, &address) < 0)
-        return directory_account_colleague(call, text);
-    const struct span bare = address_bare(&address);
-    const bool is_foreign = routing_peer(view, domain, bare) == ROUTING_FEDERATION &&
-                            directory_home_find(view, span_text(text), &call->arena, &home) ==
-                                DIRECTORY_HOME_NOBODY;
-    if (read_room_member(view, span_text(room), bare, &member) == 1 ||
-        (address.local.size &&
-         (is_foreign || routing_of(view, domain, address.domain) == ROUTING_COMPONENT)))
-        return arena_text(&call->arena, bare);
-    return directory_account_colleague(call, text);
-}
-
 static void admin_room_affiliate(struct rpc_call *call, const Admin__AffiliateRequest *request)
 {
     Store__RoomStep step = STORE__ROOM_STEP__INIT;
@@ -554,7 +529,7 @@ static void admin_room_affiliate(struct rpc_call *call, const Admin__AffiliateRe
     change.room = admin_room_address(call, request->room);
     if (!change.room)
         return;
-    step.address = UNCONST(room_member_address(call, change.room, request->user));
+    step.address = UNCONST(directory_account_room_member(call, change.room, request->user));
     if (!step.address)
         return;
     services_propose_expect(call, STORE__PRECONDITION__KIND__ROOM, change.room,

@@ -326,6 +326,9 @@ static void inbound_prepare(struct peering_inbound *s, struct inbound_op *op,
     if (!fault && op->item->body_case == PEERING__ITEM__BODY_MOVE &&
         !read_node_has_level(c->view, LEVEL_DEVICE_PASSWORDS))
         op->item->move->device_passwords.len = 0; /* the user arrives without them */
+    if (!fault && op->item->body_case == PEERING__ITEM__BODY_ROOM_UPDATE &&
+        !read_node_has_level(c->view, LEVEL_PEER_WITHDRAWALS))
+        op->item->room_update->withdrawal = NULL; /* its number still counts */
     if (!fault && !read_node_has_level(c->view, LEVEL_PEER_FEATURES) &&
         (peering_item_needs_level(op->item, LEVEL_PEER_FEATURES) ||
          (!read_node_has_level(c->view, LEVEL_PEER_ROOMS) &&

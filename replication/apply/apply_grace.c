@@ -5,6 +5,7 @@
 
 #include "base/util/cleanup.h"
 #include "replication/apply/apply_time.h"
+#include "replication/apply/peer/apply_room_withdrawal.h"
 #include "replication/read/read_account.h"
 #include "replication/read/read_time.h"
 
@@ -234,6 +235,23 @@ void apply_grace_trimmed(struct apply *a, struct span owner, uint64_t before_us)
         grace_mark(a, apply_grace(a), owner, true);
 }
 
+/* Returns false if there is no such user or room. */
+static bool grace_set_purged(struct apply *a, struct span owner, uint64_t purged_us)
+{
+    if (!grace_set_own(a, owner, &purged_us))
+        return false;
+    if (!grace_row_get(a))
+        grace_advance(a, grace_row_for(a, READ_GRACE_MAX_US), false);
+    grace_mark(a, apply_grace(a), owner, true);
+    return true;
+}
+
+void apply_grace_hide(struct apply *a, struct span owner, uint64_t before_us)
+{
+    if (before_us > grace_rule(a, owner).purged_us && grace_set_purged(a, owner, before_us))
+        apply_grace_changed(a);
+}
+
 static void grace_purge(struct apply *a, const Store__ArchivePurge *c)
 {
     const struct span owner = span_text(c->owner);
@@ -242,16 +260,13 @@ static void grace_purge(struct apply *a, const Store__ArchivePurge *c)
     const uint64_t purged_us = before_us ? MAX(before_us, rule.purged_us) : 0;
     const bool is_held = rule.kind == STORE__ARCHIVE_POLICY__KIND__HOLD;
 
-    if (before_us && is_held) {
+    if (before_us && is_held)
         apply_refuse(a, REFUSAL_HELD);
-    } else if ((!before_us && !rule.purged_us && !is_held) ||
-               !grace_set_own(a, owner, &purged_us)) {
+    else if ((!before_us && !rule.purged_us && !is_held) ||
+             !grace_set_purged(a, owner, purged_us))
         apply_outcome(a, STORE__RESULT__OUTCOME__NOT_FOUND);
-    } else {
-        if (!grace_row_get(a))
-            grace_advance(a, grace_row_for(a, READ_GRACE_MAX_US), false);
-        grace_mark(a, apply_grace(a), owner, true);
-    }
+    else if (before_us)
+        apply_room_withdrawal_purged(a, owner, before_us);
 }
 
 /* ---- Commands --------------------------------------------------------------------------- */
@@ -285,7 +300,9 @@ static void grace_round_step(struct apply *a, const Store__GraceMark *c)
                                      !grace_set_own(a, owner, NULL)))
             continue;
         READ_OWNED Store__TimeRow *time = NULL;
-        if (rule.purged_us > a->stamp_us && apply_checked(a, read_time(a->view, &time)) == 1)
+        /* A mirror's purge can include the present microsecond. */
+        const uint64_t latest_us = a->stamp_us + apply_has_level(a, LEVEL_PEER_WITHDRAWALS);
+        if (rule.purged_us > latest_us && apply_checked(a, read_time(a->view, &time)) == 1)
             (void)grace_set_own(a, owner, &time->set_back_us); /* spares the newer messages */
         grace_note_hold(a, owner, rule.kind == STORE__ARCHIVE_POLICY__KIND__HOLD, false);
         grace_add_hint(a, rule.days);

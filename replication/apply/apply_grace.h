@@ -35,6 +35,10 @@ void apply_grace_separate(struct apply *a, struct span owner);
 void apply_grace_rename(struct apply *a, struct span from, struct span to);
 void apply_grace_forget(struct apply *a, struct span owner);
 
+/* Hides the older messages of an existing archive, until the grace period ends and they are
+ * erased. */
+void apply_grace_hide(struct apply *a, struct span owner, uint64_t before_us);
+
 /* Call when an archive has no message left that is older than before_us. */
 void apply_grace_trimmed(struct apply *a, struct span owner, uint64_t before_us);
 

@@ -467,6 +467,60 @@ def a_message_to_a_peers_room_is_recorded_without_its_echo():
     expect(found() == recorded, found())
 
 
+def left_at_the_peer(room, name):
+    """The texts that a new occupant gets as history, and those that an auditor finds."""
+    east, west = pair()
+    wait_drained(east)
+    history = bodies(entered(new_client(west), room, name).history)
+    search = ("compliance", "search", "--room", room)
+    found = [one for w in ("secret", "kept") for one in ctl_json(west, *search, w)["messages"]]
+    return " ".join(history), " ".join(one["text"] for one in found)
+
+
+def posted(wire, room, text):
+    say(wire, room, text)
+    return id_of(hear(wire, room, text)[0])
+
+
+def moderate(wire, room, number):
+    wish = f"<moderate xmlns='urn:xmpp:message-moderate:1' id='{number}'>"
+    wish += "<retract xmlns='urn:xmpp:message-retract:1'/></moderate>"
+    expect(wire.ask(wish, "set", room).get("type") == "result")
+
+
+@case
+def a_moderated_message_is_gone_at_the_peer():
+    alice, grace, room = shared_room()
+    old = posted(alice, room, "old-secret")
+    for n in range(210):  # more than the mirror looks at
+        say(alice, room, f"filler{n}")
+    posted(alice, room, "kept")
+    new = posted(alice, room, "new-secret")
+    hear(grace, room, "new-secret", LIMIT_S)
+    for name, number in (("new-secret", new), ("old-secret", old)):
+        expect(name in left_at_the_peer(room, f"Before {name}")[1])
+        moderate(alice, room, number)
+        for texts in left_at_the_peer(room, f"After {name}"):
+            expect(name not in texts and "kept" in texts, texts)
+
+
+@case
+def a_purge_reaches_a_peer_that_was_down():
+    east, west = pair()
+    for options in ((), ("--erase",)):
+        alice, grace, room = shared_room()
+        posted(alice, room, "early-secret")
+        hear(grace, room, "early-secret")
+        cut_and_wait(east, west)
+        posted(alice, room, "queued-secret")
+        east.ctl("archive", "purge", room, "--yes", *options)
+        posted(alice, room, "kept")
+        heal()
+        hear(grace, room, "kept", LIMIT_S)
+        for texts in left_at_the_peer(room, "Late"):
+            expect("secret" not in texts and "kept" in texts, options, texts)
+
+
 @case
 def an_erasure_reaches_fetched_copies_and_a_former_home():
     heal()

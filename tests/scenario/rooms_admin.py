@@ -423,7 +423,8 @@ def an_administrator_removes_every_address_that_the_room_lists():
     room = create(owner, "Owner", persistentroom=1)
     for address, affiliation in (("dave@other.example", "outcast"), ("other.example", "none")):
         items = f"<item affiliation='member' jid='{address}'/>"
-        expect(owner.ask(f"<query xmlns='{MUC}#admin'>{items}</query>", "set", room).get("type") == "result")
+        answer = owner.ask(f"<query xmlns='{MUC}#admin'>{items}</query>", "set", room)
+        expect(answer.get("type") == "result", show(answer))
         ctl("room", "affiliate", room, address, affiliation)
     shown = ctl("room", "show", room).stdout
     expect(shown.count("other.example") == 1 and "outcast" in shown, shown)

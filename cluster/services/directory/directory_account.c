@@ -13,6 +13,8 @@
 #include "proto/auth/address.h"
 #include "replication/read/read.h"
 #include "replication/read/read_address.h"
+#include "replication/read/read_room.h"
+#include "replication/read/routing.h"
 #include "replication/replica.h"
 
 const char *directory_account_domain(struct rpc_call *call)
@@ -205,4 +207,26 @@ const char *directory_account_existing(struct rpc_call *call, const char *text)
     else
         directory_account_fail_missing(call, name, "presencectl user list");
     return NULL;
+}
+
+const char *directory_account_room_member(struct rpc_call *call, const char *room,
+                                          const char *text)
+{
+    const struct statedb_view *view = services_context_view(call);
+    const struct span domain = span_text(directory_account_domain(call));
+    READ_OWNED Store__RoomMemberRow *member = NULL;
+    struct directory_home home;
+    struct address address;
+
+    if (address_parse_in(span_text(text), &call->arena, &address) < 0)
+        return directory_account_colleague(call, text);
+    const struct span bare = address_bare(&address);
+    const bool is_foreign = routing_peer(view, domain, bare) == ROUTING_FEDERATION &&
+                            directory_home_find(view, span_text(text), &call->arena, &home) ==
+                                DIRECTORY_HOME_NOBODY;
+    if (read_room_member(view, span_text(room), bare, &member) == 1 ||
+        (address.local.size &&
+         (is_foreign || routing_of(view, domain, address.domain) == ROUTING_COMPONENT)))
+        return arena_text(&call->arena, bare);
+    return directory_account_colleague(call, text);
 }

@@ -52,3 +52,8 @@ const char *directory_account_spelled(const struct statedb_view *view, struct ar
 /* As directory_account_jid(), for a removal. The address of a removed user never means another
  * user. Nor does an erasure take an address for the user ID in its local part. */
 const char *directory_account_to_remove(struct rpc_call *call, const char *text, bool erases);
+
+/* An address that the room lists, one at a component or another server, or that of a user here
+ * or at a peer. On error, fails the call. */
+const char *directory_account_room_member(struct rpc_call *call, const char *room,
+                                          const char *text);

@@ -9,6 +9,7 @@
 #include "replication/apply/chat/apply_groupchat.h"
 #include "replication/apply/chat/apply_history.h"
 #include "replication/apply/chat/apply_message.h"
+#include "replication/apply/peer/apply_room_withdrawal.h"
 #include "replication/apply/removal/removal_table.h"
 #include "replication/apply/user/apply_address.h"
 #include "replication/apply/user/apply_policy.h"
@@ -326,6 +327,8 @@ static void archive_trim_user(struct apply *a, const Store__ArchiveTrim *c, size
                               MIN(c->before_us - 1, a->stamp_us));
     a->result->has_more = count == max;
     a->result->count = (uint32_t)count;
+    if (count > 0)
+        apply_room_withdrawal_purged(a, user, c->before_us);
     if (count < max)
         apply_grace_trimmed(a, user, c->before_us);
 }

@@ -7,12 +7,12 @@
 #include "replication/apply/apply_event.h"
 #include "replication/apply/chat/apply_message.h"
 #include "replication/apply/chat/apply_occupant.h"
-#include "replication/apply/chat/apply_retraction.h"
 #include "replication/apply/chat/apply_room_end.h"
 #include "replication/apply/chat/apply_room_team.h"
 #include "replication/apply/chat/room_privilege.h"
 #include "replication/apply/peer/apply_homes.h"
 #include "replication/apply/peer/apply_room_host.h"
+#include "replication/apply/peer/apply_room_withdrawal.h"
 #include "replication/raft/level.h"
 #include "replication/read/read_room.h"
 
@@ -320,7 +320,7 @@ static void room_retract(struct apply *a, struct room_change *ch, const Store__R
 
     if (!m)
         return;
-    apply_retraction_replace(a, m, s->message, span_of(s->body.data, s->body.len));
+    apply_room_withdrawal_moderate(a, ch->room.name, m, s->message, s->body);
     notice.from = notice.to = ch->command->room;
     notice.class_ = STORE__MESSAGE_CLASS__KEEP;
     notice.kind = s->notice_kind;

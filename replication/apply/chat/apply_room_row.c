@@ -2,13 +2,12 @@
 #include "replication/apply/chat/apply_room_row.h"
 
 #include "base/util/cleanup.h"
-#include "base/util/lookalike.h"
 #include "replication/apply/apply.h"
 #include "replication/apply/apply_event.h"
 #include "replication/apply/apply_grace.h"
 #include "replication/apply/chat/apply_message.h"
+#include "replication/apply/chat/apply_nick.h"
 #include "replication/apply/chat/apply_room_end.h"
-#include "replication/apply/chat/apply_server_message.h"
 #include "replication/apply/chat/room_privilege.h"
 #include "replication/apply/compliance/apply_holds.h"
 #include "replication/apply/peer/apply_homes.h"
@@ -371,26 +370,10 @@ void apply_room_row_put_member(struct apply *a, struct apply_room_row *room,
         apply_delete(a, KEYSPACE_MENTIONS);
 }
 
-/* Whether the nick looks like that of the server or of a webhook. */
-static bool room_row_imitates_server(struct apply *a, const char *nick)
-{
-    CLEANUP(strbuf_done) struct strbuf folded = {0}, domain = {0}, mark = {0};
-
-    lookalike_fold(span_text(nick), &folded);
-    lookalike_fold(apply_default_domain(a), &domain);
-    lookalike_fold(SPAN(APPLY_SERVER_MESSAGE_MARK), &mark);
-    return strcmp(folded.data, domain.data) == 0 || strstr(folded.data, mark.data);
-}
-
 bool apply_room_row_is_reserved(struct apply *a, struct span room, const char *nick,
                                 struct span address)
 {
-    if (span_is(apply_default_domain(a), nick) && apply_has_level(a, LEVEL_SERVER_MESSAGES))
-        return true;
-    if (strcasestr(nick, strchr(APPLY_SERVER_MESSAGE_MARK, '(')) &&
-        apply_has_level(a, LEVEL_WEBHOOKS))
-        return true;
-    if (room_row_imitates_server(a, nick) && apply_has_level(a, LEVEL_LOOKALIKE_NICKS))
+    if (apply_nick_is_servers(a, nick))
         return true;
     keyspace_room_text(&a->key, a->group, KEYSPACE_ROOM_RESERVED, room, span_text(nick));
     return apply_has(a, KEYSPACE_ROOMS) && !span_equal(strbuf_span(&a->value), address);

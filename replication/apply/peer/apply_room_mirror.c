@@ -15,6 +15,7 @@
 #include "replication/apply/peer/apply_room_compare.h"
 #include "replication/apply/peer/apply_room_entry.h"
 #include "replication/apply/peer/apply_room_host.h"
+#include "replication/apply/peer/apply_room_withdrawal.h"
 #include "replication/apply/refusal.h"
 #include "replication/raft/level.h"
 #include "replication/read/read_peer.h"
@@ -289,6 +290,9 @@ static void mirror_message(struct apply *a, struct apply_room_row *room,
         a->sent_us = update->sent_us < now_us ? update->sent_us : 0;
         if (a->stamp_us > now_us && apply_has_level(a, LEVEL_PEER_ROOMS))
             a->stamp_us = now_us; /* retention stops at the first newer message */
+    } else if (room->row->purged_us == now_us + 1 &&
+               apply_has_level(a, LEVEL_PEER_WITHDRAWALS)) {
+        a->stamp_us++; /* it follows a purge in a batch of entries with one time */
     }
     apply_message_put_in_room(a, &put, room->name, about,
                               is_history ||
@@ -424,6 +428,8 @@ static void mirror_change(struct apply *a, struct apply_room_row *room,
         mirror_message(a, room, update);
     else if (!update->stanza && update->event)
         mirror_event(a, room, update);
+    else if (update->withdrawal)
+        apply_room_withdrawal_receive(a, room->name, update->withdrawal);
 }
 
 static void mirror_verify(struct apply *a, struct span name, uint64_t digest)
