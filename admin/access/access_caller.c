@@ -19,6 +19,7 @@
 #include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/core/services_context.h"
+#include "cluster/services/credential/credential_policy.h"
 #include "cluster/services/directory/directory_factor.h"
 #include "cluster/services/directory/directory_user.h"
 #include "cluster/services/grant/grant.h"
@@ -282,14 +283,14 @@ static bool access_caller_is_granted(const struct statedb_view *view, struct spa
 }
 
 /* Finds the second factor that the session's login must have used. Returns false if the user
- * lacks a required one. */
+ * lacks a required one, or may no longer use a password. */
 static bool access_caller_factor(const struct statedb_view *view, struct span user,
                                  struct span nonce, uint64_t *ret_index)
 {
     READ_OWNED Store__UserRow *row = NULL;
     if (span_is(span_from(nonce, ACCESS_CALLER_ID_SIZE - 1), ACCESS_SSO_MARK))
         return true;
-    if (read_user(view, user, &row) != 1)
+    if (read_user(view, user, &row) != 1 || !credential_policy_keeps_password_login(view, user))
         return false;
     *ret_index = row->second_factor ? row->second_factor->index : 0;
     return row->second_factor || !directory_factor_is_required(view);

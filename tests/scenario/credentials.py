@@ -31,7 +31,7 @@ from server import DOMAIN, PASSWORD, Cluster, Server, free_address
 from slapd import Slapd, person
 from upgrade_site import admin_call
 from webwire import WebWire
-from wire import Wire
+from wire import Wire, signed_in
 
 # "+" opens it; "-" does not; "o" opens it unless single sign-on is the only way. The letters name
 # the columns in FRONT_ENDS.
@@ -294,6 +294,28 @@ def every_credential_at_every_front_end():
     configure("--sip-passwords")
     expect(digest(site().n2, credentials()["SIP password"]))
     configure("--only", "false", "--sip-passwords", "false")
+
+
+@case
+def a_password_session_loses_its_role_with_single_sign_on_only():
+    n1 = site().n1
+    query = (
+        "<command xmlns='http://jabber.org/protocol/commands' action='execute' "
+        "node='http://jabber.org/protocol/admin#get-registered-users-num'/>"
+    )
+    opened = {}
+    for name in ("alice", "rescue"):
+        login = {"user": name, "password": PASSWORD.format(name)}
+        token = admin_call(n1, "/v1/auth:login", body=login).cookies.values()[0]
+        opened[name] = token, signed_in(n1, name)
+    configure("--only", "--recovery-user", "rescue", "--accept-lockouts")
+    try:
+        for name, (token, wire) in opened.items():
+            expect(admin_call(n1, "/v1/domains", token=token).ok == (name == "rescue"), name)
+            expect((wire.ask(query, "set", DOMAIN).get("type") == "result") == (name == "rescue"))
+            wire.leave()
+    finally:
+        configure("--only", "false")
 
 
 @case

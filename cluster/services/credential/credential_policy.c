@@ -66,3 +66,11 @@ struct credential_policy_refusal credential_policy_check(const struct statedb_vi
                                                   "This account must use single sign-on"};
     return (struct credential_policy_refusal){LOGIN_REASON_NONE, NULL};
 }
+
+bool credential_policy_keeps_password_login(const struct statedb_view *view, struct span user)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    const struct credential_policy_use use = {CREDENTIAL_PASSWORD_TOKEN,
+                                              .account = arena_text(&arena, user)};
+    return !policy_needs_sso(view, use);
+}

@@ -8,6 +8,7 @@
 #include <stdbool.h>
 #include <sys/socket.h>
 
+#include "base/util/span.h"
 #include "cluster/services/login/login_reason.h"
 
 struct statedb_view;
@@ -43,6 +44,9 @@ struct credential_policy_refusal {
 
 struct credential_policy_refusal credential_policy_check(const struct statedb_view *view,
                                                          struct credential_policy_use use);
+
+/* Whether a session that the user began without single sign-on still has the user's role. */
+bool credential_policy_keeps_password_login(const struct statedb_view *view, struct span user);
 
 /* Whether XMPP or SIP may accept this kind. */
 static inline bool credential_policy_allows_chat(const struct statedb_view *view,

@@ -10,6 +10,7 @@
 #include "base/util/container_of.h"
 #include "base/util/mem.h"
 #include "base/util/utf8.h"
+#include "cluster/services/credential/credential_policy.h"
 #include "cluster/services/directory/directory_factor.h"
 #include "cluster/services/directory/directory_user.h"
 #include "cluster/services/sso/sso_site.h"
@@ -218,6 +219,7 @@ enum rpc_role iq_command_role(const struct xmpp_iq *iq)
     const enum rpc_role role = directory_user_role(view, iq->requester);
     return role == RPC_ROLE_UNSET || iq->xmpp->is_sso ||
                    (sso_site_allows_admin_password(view, iq->requester) &&
+                    credential_policy_keeps_password_login(view, iq->requester) &&
                     !directory_factor_is_needed(view, iq->requester))
                ? role
                : RPC_ROLE_UNSET;
