@@ -302,7 +302,9 @@ static bool extract_is_same_bytes(ProtobufCBinaryData a, ProtobufCBinaryData b)
     return span_equal(span_of(a.data, a.len), span_of(b.data, b.len));
 }
 
-/* A machine that was set back with its memory diverges within a generation. */
+/* A machine that was set back with its memory diverges within a generation. A row with the
+ * same time is the same entry, although a removal or a restore may have changed its addresses.
+ */
 static bool extract_is_unshared(struct extract_step *s, uint64_t index,
                                 const Store__MessageRow *m)
 {
@@ -310,6 +312,7 @@ static bool extract_is_unshared(struct extract_step *s, uint64_t index,
 
     return index > s->x->shared_index ||
            (extract_is(s, read_message(s->x->live, index, &stored)) &&
+            stored->stamp_us != m->stamp_us &&
             (strcmp(stored->from, m->from) != 0 || strcmp(stored->to, m->to) != 0 ||
              strcmp(stored->id, m->id) != 0 ||
              (!stored->is_retracted && !m->is_retracted &&
