@@ -119,12 +119,11 @@ def unchanged_second_sync():
 
 
 @functools.cache
-def salted_password(name, salt, iterations):
-    return hashlib.pbkdf2_hmac("sha256", PASSWORD.format(name).encode(), base64.b64decode(salt),
-                               int(iterations))
+def salted_password(password, salt, iterations):
+    return hashlib.pbkdf2_hmac("sha256", password.encode(), base64.b64decode(salt), int(iterations))
 
 
-def scram(wire, name):
+def scram(wire, name, password=None):
     """SCRAM-SHA-256 (RFC 7677)."""
     def exchange(element, attributes, text):
         payload = base64.b64encode(text.encode()).decode()
@@ -134,7 +133,8 @@ def scram(wire, name):
     challenge = base64.b64decode(
         exchange("auth", " mechanism='SCRAM-SHA-256'", "n,," + first).text).decode()
     fields = dict(part.split("=", 1) for part in challenge.split(","))
-    key = hmac.digest(salted_password(name, fields["s"], fields["i"]), b"Client Key", "sha256")
+    salted = salted_password(password or PASSWORD.format(name), fields["s"], fields["i"])
+    key = hmac.digest(salted, b"Client Key", "sha256")
     final = f"c=biws,r={fields['r']}"
     signature = hmac.digest(hashlib.sha256(key).digest(), f"{first},{challenge},{final}".encode(),
                             "sha256")

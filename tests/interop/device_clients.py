@@ -45,14 +45,25 @@ def site():
     realm.add_user("alice", "alice@corp.test")
     realm.connect(n1, "corp")
     n1.ctl("setting", "set", "auth.device_passwords", 10)
-    n1.ctl("sso", "update", "--provider", "corp", "--only", "--recovery-user", "rescue",
-           "--accept-lockouts")
-    page = started.enter_context(contextlib.closing(Browser())).open_url(chat.url(n1.address))
+    n1.ctl(
+        "sso",
+        "update",
+        "--provider",
+        "corp",
+        "--only",
+        "--recovery-user",
+        "rescue",
+        "--accept-lockouts",
+    )
+    browser = started.enter_context(contextlib.closing(Browser()))
+    page = browser.open_url(chat.url(n1.address))
     page.enter("#address", ALICE)
     keycloak.log_in(page, "alice")
     page.see(chat.READY, "")
     chat.choose(page, "#me", "Settings")
-    return types.SimpleNamespace(n1=n1, n2=n2, page=page, colleague=signed_in(n1, "rescue"))
+    return types.SimpleNamespace(
+        n1=n1, n2=n2, page=page, browser=browser, colleague=signed_in(n1, "rescue")
+    )
 
 
 def make(label, protocol="xmpp"):
@@ -79,8 +90,11 @@ def revoke(label):
 
 
 def resources():
-    return {one["resource"] for one in ctl_json(site().n1, "session", "list", "alice").get(
-        "sessions", []) if one.get("isOnline")}
+    return {
+        one["resource"]
+        for one in ctl_json(site().n1, "session", "list", "alice").get("sessions", [])
+        if one.get("isOnline")
+    }
 
 
 class Dino:
@@ -88,12 +102,17 @@ class Dino:
 
     def __init__(self, password):
         desk = started.enter_context(contextlib.closing(Desk(site().n2)))
-        first, self.path = desk.run("alice", "dino-im"), desk.home("alice") / ".local/share/dino/dino.db"
+        self.path = desk.home("alice") / ".local/share/dino/dino.db"
+        first = desk.run("alice", "dino-im")
         wait_for("Dino's window", lambda: desk.windows("Dino"), LIMIT_S)
         first.terminate()
         first.wait(LIMIT_S)
-        self.ask("INSERT INTO account (bare_jid, resourcepart, password, alias, enabled) "
-                 "VALUES (?, 'dino', ?, 'Alice', 1)", ALICE, password)
+        self.ask(
+            "INSERT INTO account (bare_jid, resourcepart, password, alias, enabled) "
+            "VALUES (?, 'dino', ?, 'Alice', 1)",
+            ALICE,
+            password,
+        )
         for path in desk.home("alice").rglob("*"):
             os.chown(path, NOBODY, NOBODY)
         desk.run("alice", "dino-im")
@@ -104,16 +123,38 @@ class Dino:
             return store.execute(sql, values).fetchall()
 
     def wait_message(self, text):
-        wait_for(f"{text!r} in Dino", lambda: self.ask("SELECT 1 FROM message WHERE body = ?", text),
-                 LIMIT_S)
+        wait_for(
+            f"{text!r} in Dino",
+            lambda: self.ask("SELECT 1 FROM message WHERE body = ?", text),
+            LIMIT_S,
+        )
 
 
 def send_xmpp(password, text):
     n2 = site().n2
-    return subprocess.run(
-        ["timeout", "60", "go-sendxmpp", "-u", ALICE, "-p", password, "-j", f"{n2.address}:5222",
-         "-n", RESCUE], input=text, text=True, capture_output=True, check=False,
-        env={**os.environ, "HOME": str(n2.folder), "XDG_DATA_HOME": str(n2.folder)}).returncode == 0
+    return (
+        subprocess.run(
+            [
+                "timeout",
+                "60",
+                "go-sendxmpp",
+                "-u",
+                ALICE,
+                "-p",
+                password,
+                "-j",
+                f"{n2.address}:5222",
+                "-n",
+                RESCUE,
+            ],
+            input=text,
+            text=True,
+            capture_output=True,
+            check=False,
+            env={**os.environ, "HOME": str(n2.folder), "XDG_DATA_HOME": str(n2.folder)},
+        ).returncode
+        == 0
+    )
 
 
 @case
@@ -121,8 +162,11 @@ def one_login_serves_every_device_until_it_ends():
     s = site()
     with s.page:
         dino, script = Dino(make("Laptop")), make("Script")
-        phone = started.enter_context(contextlib.closing(
-            Baresip("alice", "rescue", s.n2.address, "tcp", make("Softphone", "sip"))))
+        phone = started.enter_context(
+            contextlib.closing(
+                Baresip("alice", "rescue", s.n2.address, "tcp", make("Softphone", "sip"))
+            )
+        )
         phone.go_online()
         s.colleague.message(ALICE, "to all devices")
         dino.wait_message("to all devices")
@@ -140,12 +184,22 @@ def one_login_serves_every_device_until_it_ends():
         s.colleague.wait_message("still here")
         expect(send_xmpp(script, "so am I"))
 
+        with s.browser.open(s.n1) as console:
+            console.evaluate(f"void (location.hash = '/user/{ALICE}')")
+            console.click("tr:has-text('Script') button:text-is('Revoke')")
+            console.click("dialog [type=submit]")
+            console.gone("tr:has-text('Script')", "")
+        wait_for("the refusal", lambda: not send_xmpp(script, "revoked by the help desk"), END_S)
+
         s.n1.ctl("user", "disable", "alice")
-        wait_for("the end of all sessions",
-                 lambda: not resources() and not records(s.n2, "registrations"), END_S)
+        wait_for(
+            "the end of all sessions",
+            lambda: not resources() and not records(s.n2, "registrations"),
+            END_S,
+        )
         s.page.see("#address", "")
         s.n1.ctl("user", "enable", "alice")
-        expect(not send_xmpp(script, "after the end"))
+        expect(not ctl_json(s.n1, "device-password", "list", "alice").get("devicePasswords"))
 
 
 if __name__ == "__main__":

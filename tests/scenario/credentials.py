@@ -82,8 +82,17 @@ def site():
     n1.ctl("setting", "set", "auth.trusted_networks", "127.0.0.0/8")
     sip.set_password(n1, "alice")
     add_app_user(n1, "axl", "axl")
-    n1.ctl("appuser", "add", "portal", "--role", "axl", "--role", "presence-api",
-           "--password-stdin", stdin=PASSWORD.format("portal"))
+    n1.ctl(
+        "appuser",
+        "add",
+        "portal",
+        "--role",
+        "axl",
+        "--role",
+        "presence-api",
+        "--password-stdin",
+        stdin=PASSWORD.format("portal"),
+    )
     return types.SimpleNamespace(n1=n1, n2=n2, tap=tap, provider=devices.enable(n1))
 
 
@@ -96,8 +105,10 @@ def configure(*options):
 def credentials():
     n1, provider = site().n1, site().provider
     web, own = devices.web_login(n1, provider, "alice"), PASSWORD.format("alice")
-    phone, softphone, revoked = (devices.make(web, label, protocol) for label, protocol in (
-        ("phone", "xmpp"), ("softphone", "sip"), ("old", "xmpp")))
+    phone, softphone, revoked = (
+        devices.make(web, label, protocol)
+        for label, protocol in (("phone", "xmpp"), ("softphone", "sip"), ("old", "xmpp"))
+    )
     devices.request(web, "revoke", id=revoked["id"])
     doras = devices.make(devices.web_login(n1, provider, "dora"), "phone")
     by_sso = devices.sso_tokens(n1, provider, "alice", client=tokens.CLIENT_ID)
@@ -112,16 +123,20 @@ def credentials():
         "directory user's device": Credential("dora", doras["password"]),
         "softphone's password": Credential("alice", softphone["password"]),
         "revoked device password": Credential("alice", revoked["password"]),
-        "FAST token of a password": Credential("alice", *devices.fast_token(n1, "alice", own)[::-1]),
+        "FAST token of a password": Credential(
+            "alice", *devices.fast_token(n1, "alice", own)[::-1]
+        ),
         "FAST token of a device": Credential(
-            "alice", *devices.fast_token(n1, "alice", phone["password"])[::-1]),
+            "alice", *devices.fast_token(n1, "alice", phone["password"])[::-1]
+        ),
         "token of a password": Credential("alice", by_password["access_token"]),
         "its refresh token": Credential("alice", by_password["refresh_token"]),
         "token of single sign-on": Credential("alice", by_sso["access_token"]),
         "refresh token of that": Credential("alice", by_sso["refresh_token"]),
         "SOAP key of a password": Credential("alice", epas.login(n1, "alice", own)),
         "SOAP key of single sign-on": Credential(
-            "alice", epas.login(n1, "alice", by_sso["access_token"])),
+            "alice", epas.login(n1, "alice", by_sso["access_token"])
+        ),
         "application's password": Credential("portal", PASSWORD.format("portal")),
     }
 
@@ -167,9 +182,9 @@ def status_of(answer, *refusals):
 
 def uds(node, c):
     path = f"/cucm-uds/user/{c.user}"
-    return (status_of(tokens.http(node, "GET", path, auth=(c.user, c.secret)), 401) or
-            status_of(tokens.http(node, "GET", path,
-                                  headers={"Authorization": f"Bearer {c.secret}"}), 401))
+    return status_of(tokens.http(node, "GET", path, auth=(c.user, c.secret)), 401) or status_of(
+        tokens.http(node, "GET", path, headers={"Authorization": f"Bearer {c.secret}"}), 401
+    )
 
 
 def oauth_page(node, c):
@@ -180,8 +195,9 @@ def oauth_page(node, c):
 
 def oauth_basic(node, c):
     query, _ = tokens.authorization_request()
-    return status_of(tokens.http(node, "GET", tokens.AUTHORIZE, params=query,
-                                 auth=(c.user, c.secret)), 401)
+    return status_of(
+        tokens.http(node, "GET", tokens.AUTHORIZE, params=query, auth=(c.user, c.secret)), 401
+    )
 
 
 def oauth_refresh(node, c):
@@ -218,18 +234,32 @@ def console(node, c):
 
 def admin_command(node, c):
     wire = plain(node, c) or fast(node, c) or bearer(node, c)
-    return wire and wire.ask(
-        "<command xmlns='http://jabber.org/protocol/commands' action='execute' "
-        "node='http://jabber.org/protocol/admin#get-registered-users-num'/>", "set",
-        DOMAIN).get("type") == "result"
+    return (
+        wire
+        and wire.ask(
+            "<command xmlns='http://jabber.org/protocol/commands' action='execute' "
+            "node='http://jabber.org/protocol/admin#get-registered-users-num'/>",
+            "set",
+            DOMAIN,
+        ).get("type")
+        == "result"
+    )
 
 
 def password_change(node, c):
     """A change to a password that is not allowed gets past the check of the credential."""
     wire = plain(node, c)
-    return wire and condition(wire.ask(
-        f"<query xmlns='jabber:iq:register'><username>{c.user}</username>"
-        "<password>dvpw-mine</password></query>", "set")) == "not-acceptable"
+    return (
+        wire
+        and condition(
+            wire.ask(
+                f"<query xmlns='jabber:iq:register'><username>{c.user}</username>"
+                "<password>dvpw-mine</password></query>",
+                "set",
+            )
+        )
+        == "not-acceptable"
+    )
 
 
 FRONT_ENDS = {
@@ -262,8 +292,10 @@ def coming_from(address):
     def connect(target, *_, **__):
         return original(target, 60, (address, 0))
 
-    with (mock.patch("socket.create_connection", connect),
-          mock.patch("urllib3.util.connection.create_connection", connect)):
+    with (
+        mock.patch("socket.create_connection", connect),
+        mock.patch("urllib3.util.connection.create_connection", connect),
+    ):
         yield
 
 
@@ -322,8 +354,11 @@ def a_password_session_loses_its_role_with_single_sign_on_only():
 def no_device_password_reaches_ldap():
     n2, tap, doras = site().n2, site().tap, credentials()["directory user's device"]
     binds = len(tap.binds)
-    for secret in (credentials()["revoked device password"].secret, doras.secret[:-1],
-                   doras.secret.capitalize()):
+    for secret in (
+        credentials()["revoked device password"].secret,
+        doras.secret[:-1],
+        doras.secret.capitalize(),
+    ):
         with coming_from(free_address()):
             expect(not any(attempt(n2, Credential("dora", secret)) for attempt in (plain, uds)))
     expect(len(tap.binds) == binds, tap.binds[binds:])
@@ -337,13 +372,29 @@ def device_passwords_pass_the_edge_while_passwords_do_not():
     def works():
         scram = FRONT_ENDS["B: XMPP with SCRAM"]
         with coming_from(proxy):
-            return [bool(attempt(n1, all_of_them[name])) for name, attempt in (
-                ("own password", plain), ("own password", scram), ("FAST token of a password", fast),
-                ("device password", plain), ("device password", scram),
-                ("FAST token of a device", fast))]
+            return [
+                bool(attempt(n1, all_of_them[name]))
+                for name, attempt in (
+                    ("own password", plain),
+                    ("own password", scram),
+                    ("FAST token of a password", fast),
+                    ("device password", plain),
+                    ("device password", scram),
+                    ("FAST token of a device", fast),
+                )
+            ]
 
-    n1.ctl("edge", "update", "--enabled", "--host", "edge.test", "--proxy", proxy,
-           "--proxy-protocol", "none")
+    n1.ctl(
+        "edge",
+        "update",
+        "--enabled",
+        "--host",
+        "edge.test",
+        "--proxy",
+        proxy,
+        "--proxy-protocol",
+        "none",
+    )
     expect(works() == [False] * 6)
     n1.ctl("edge", "update", "--device-passwords")
     expect(works() == [False] * 3 + [True] * 3)
@@ -362,8 +413,10 @@ def turning_passwords_off_first_names_whom_it_locks_out():
             node.ctl("user", "update", name, "--mail", f"{name}@corp.test")
 
         def lockouts():
-            return [(row["user"].partition("@")[0], row["loses"])
-                    for row in ctl_json(node, "sso", "lockouts")["users"]]
+            return [
+                (row["user"].partition("@")[0], row["loses"])
+                for row in ctl_json(node, "sso", "lockouts")["users"]
+            ]
 
         expect({loss for _, loss in lockouts()} == {"everything"}, lockouts())
         devices.enable(node)
@@ -371,11 +424,21 @@ def turning_passwords_off_first_names_whom_it_locks_out():
         refused = node.ctl("sso", "update", "--recovery-user", "nobody", may_fail=True)
         expect("is no user" in refused.stderr, refused.stderr)
         node.ctl("sso", "update", "--recovery-user", "rescue")
-        expect(lockouts() == [("bot", "everything"), ("helper", "console"),
-                              ("desk", "sip-password"), ("ann", "password")], lockouts())
+        expect(
+            lockouts()
+            == [
+                ("bot", "everything"),
+                ("helper", "console"),
+                ("desk", "sip-password"),
+                ("ann", "password"),
+            ],
+            lockouts(),
+        )
         refused = node.ctl("sso", "update", "--only", may_fail=True)
-        expect(refused.returncode and f"bot@{DOMAIN} would lose every login" in refused.stderr,
-               refused.stderr)
+        expect(
+            refused.returncode and f"bot@{DOMAIN} would lose every login" in refused.stderr,
+            refused.stderr,
+        )
         expect(plain(node, Credential("bot", PASSWORD.format("bot"))))
         node.ctl("sso", "update", "--only", "--accept-lockouts")
         expect(not plain(node, Credential("bot", PASSWORD.format("bot"))))

@@ -33,9 +33,25 @@ started = contextlib.ExitStack()
 def enable_push(node):
     providers = Providers(node.pki)
     (node.folder / "key").write_text(providers.apns_key_file())
-    node.ctl("push-app", "add", "ios", "--type", "apns", "--key-file", node.folder / "key",
-             "--key-id", KEY_ID, "--team-id", TEAM, "--topic", TOPIC, "--url", providers.url,
-             "--ca-certificate", node.pki / "ca.pem")
+    node.ctl(
+        "push-app",
+        "add",
+        "ios",
+        "--type",
+        "apns",
+        "--key-file",
+        node.folder / "key",
+        "--key-id",
+        KEY_ID,
+        "--team-id",
+        TEAM,
+        "--topic",
+        TOPIC,
+        "--url",
+        providers.url,
+        "--ca-certificate",
+        node.pki / "ca.pem",
+    )
     node.ctl("push", "update", "--enabled", "true")
 
 
@@ -64,8 +80,10 @@ def works(node, user, made):
 
 def register_push(wire, token):
     options = form({"FORM_TYPE": "http://jabber.org/protocol/pubsub#publish-options", "app": "ios"})
-    answer = wire.ask(f"<enable xmlns='urn:xmpp:push:0' jid='{DOMAIN}' node='{token * 4}'>"
-                      f"{options}</enable>", "set")
+    answer = wire.ask(
+        f"<enable xmlns='urn:xmpp:push:0' jid='{DOMAIN}' node='{token * 4}'>{options}</enable>",
+        "set",
+    )
     expect(answer.get("type") == "result", show(answer))
 
 
@@ -93,8 +111,13 @@ class Phone:
         n2.ctl("login", "unblock", self.user)
         was_open, again = is_open(self.by_token), devices.fast_login(n2, self.user, self.token)
         self.by_token = again or self.by_token  # it has taken the resource
-        return [is_open(self.wire), was_open, works(n2, self.user, self.made), bool(again),
-                self.resource in push_resources(n2, self.user)]
+        return [
+            is_open(self.wire),
+            was_open,
+            works(n2, self.user, self.made),
+            bool(again),
+            self.resource in push_resources(n2, self.user),
+        ]
 
 
 class Softphone:
@@ -103,28 +126,37 @@ class Softphone:
     def __init__(self, web, user, label):
         self.user, self.made = user, make(web, label, "sip")
         catch_up()
-        self.agent = started.enter_context(sip.Agent(site().n2, user, password=self.made["password"]))
+        self.agent = started.enter_context(
+            sip.Agent(site().n2, user, password=self.made["password"])
+        )
         self.agent.register()
         self.etag = self.agent.publish(sip.pidf(user, note=label))["SIP-ETag"]
         self.dialog = self.agent.subscribe("colleague")
         self.dialog.next()
 
     def is_registered(self):
-        return any(f"@{self.agent.address}:" in one["contact"]
-                   for node in (site().n1, site().n2) for one in records(node, "registrations"))
+        return any(
+            f"@{self.agent.address}:" in one["contact"]
+            for node in (site().n1, site().n2)
+            for one in records(node, "registrations")
+        )
 
     def is_notified(self):
         self.agent.poll(0)
-        return not any(self.dialog.is_own(m) and m.state == "terminated"
-                       for m in self.agent.requests)
+        return not any(
+            self.dialog.is_own(m) and m.state == "terminated" for m in self.agent.requests
+        )
 
     def is_connected(self):
         return self.is_registered() or self.is_notified()
 
     def state(self):
         site().n2.ctl("login", "unblock", self.user)
-        return [self.is_registered(), self.is_notified(),
-                self.agent.publish(etag="none", status=None).status == 412]
+        return [
+            self.is_registered(),
+            self.is_notified(),
+            self.agent.publish(etag="none", status=None).status == 412,
+        ]
 
 
 def expect_ended(*clients):
@@ -158,10 +190,19 @@ def revoking_ends_only_that_device():
     expect_working(tablet, kept)
     expect(is_open(web) and list(listed(web)) == ["tablet", "kept"], listed(web))
     expect(condition(request(web, "revoke", id=phone.made["id"])) == "item-not-found")
-    methods = {"XMPP/createDevicePassword", "XMPP/revokeDevicePassword",
-               "DevicePasswordService/Revoke"}
-    wait_for("the audit records", lambda: methods <= {
-        one["method"] for one in ctl_json(site().n1, "audit", f"ann@{DOMAIN}")["records"]}, 60)
+    methods = {
+        "XMPP/createDevicePassword",
+        "XMPP/revokeDevicePassword",
+        "DevicePasswordService/Revoke",
+    }
+    wait_for(
+        "the audit records",
+        lambda: (
+            methods
+            <= {one["method"] for one in ctl_json(site().n1, "audit", f"ann@{DOMAIN}")["records"]}
+        ),
+        60,
+    )
     for node in (site().n1, site().n2):
         expect("dvpw-" not in node.log.read_text(), "a password is in the log")
 
@@ -175,7 +216,10 @@ def every_end_of_access_ends_them():
         "revoked": [("session", "end", "revoked", "--revoke", "--yes")],
         "all": [("device-password", "revoke", "all", "all", "--yes")],
         "noim": [("user", "update", "noim", "--im-enabled", on) for on in ("false", "true")],
-        "removed": [("user", "remove", "removed", "--yes"), ("deleted", "restore", "user", "removed")],
+        "removed": [
+            ("user", "remove", "removed", "--yes"),
+            ("deleted", "restore", "user", "removed"),
+        ],
     }.items():
         web = new_user(user)
         clients = Phone(web, user, "phone"), Softphone(web, user, "softphone")
@@ -194,12 +238,24 @@ def a_telephony_cluster_logs_the_user_in_and_ends_them():
             node.add_users("tess", "theo")
         provider = devices.enable(t1)
         add_app_user(t1, "axl", "axl")
-        n1.ctl("telephony", "add", "t1", "--address", t1.address, "--axl-user", "axl",
-               "--ca-certificate", n1.pki / "ca.pem", "--axl-password-stdin",
-               stdin=PASSWORD.format("axl"))
+        n1.ctl(
+            "telephony",
+            "add",
+            "t1",
+            "--address",
+            t1.address,
+            "--axl-user",
+            "axl",
+            "--ca-certificate",
+            n1.pki / "ca.pem",
+            "--axl-password-stdin",
+            stdin=PASSWORD.format("axl"),
+        )
         n1.ctl("telephony", "sync", "t1")
-        webs = {user: tokens.token_login(n1, devices.sso_tokens(t1, provider, user)["access_token"])
-                for user in ("tess", "theo")}
+        webs = {
+            user: tokens.token_login(n1, devices.sso_tokens(t1, provider, user)["access_token"])
+            for user in ("tess", "theo")
+        }
         leaving = Phone(webs["tess"], "tess", "phone"), Softphone(webs["tess"], "tess", "softphone")
         staying = Phone(webs["theo"], "theo", "phone")
         t1.ctl("oauth", "revoke", "theo")
@@ -233,17 +289,27 @@ def only_a_recent_login_of_the_web_client_makes_one():
     n1, provider = site().n1, site().provider
     made = make(new_user("fay", age_s=500), "phone")
     old = devices.sso_tokens(n1, provider, "fay", age_s=610)
-    refreshed = tokens.http(n1, "POST", tokens.TOKEN, data={
-        "grant_type": "refresh_token", "client_id": devices.WEB_CLIENT,
-        "refresh_token": old["refresh_token"]}).json()
+    refreshed = tokens.http(
+        n1,
+        "POST",
+        tokens.TOKEN,
+        data={
+            "grant_type": "refresh_token",
+            "client_id": devices.WEB_CLIENT,
+            "refresh_token": old["refresh_token"],
+        },
+    ).json()
     by_password = devices.fast_token(n1, "fay", PASSWORD.format("fay"))
     by_device = devices.fast_token(n1, "fay", made["password"])
     revoked = devices.web_login(n1, provider, "fay", age_s=5)
     for name, wire, error in [
         ("an old login", tokens.token_login(n1, old["access_token"]), "not-authorized"),
         ("a refresh", tokens.token_login(n1, refreshed["access_token"]), "not-authorized"),
-        ("another client", devices.web_login(n1, provider, "fay", client=tokens.CLIENT_ID),
-         "not-authorized"),
+        (
+            "another client",
+            devices.web_login(n1, provider, "fay", client=tokens.CLIENT_ID),
+            "not-authorized",
+        ),
         ("a stock client", signed_in(n1, "fay"), "not-authorized"),
         ("a FAST token", devices.fast_login(n1, "fay", by_password), "not-authorized"),
         ("a device", tokens.bound(n1, plain("fay", made["password"]), kind=WebWire), "forbidden"),
@@ -253,8 +319,11 @@ def only_a_recent_login_of_the_web_client_makes_one():
         expect(condition(answer) == error, name, show(answer))
         if error == "forbidden":
             expect(condition(request(wire, "revoke", id=made["id"])) == error, name)
-            expect(condition(wire.ask("<query xmlns='jabber:iq:register'><remove/></query>",
-                                      "set")) == error, name)
+            expect(
+                condition(wire.ask("<query xmlns='jabber:iq:register'><remove/></query>", "set"))
+                == error,
+                name,
+            )
     n1.ctl("oauth", "revoke", "fay")
     expect(condition(request(revoked, "create", label="x", protocol="xmpp")) == "not-authorized")
     make(signed_in(n1, "fay", kind=WebWire), "by the web client without OAuth")
@@ -268,15 +337,22 @@ def the_other_devices_are_told():
     made = make(web, "<b>Tom's & co</b>")
     notice = other.until(lambda e: e.tag == CLIENT + "message")
     body = notice.findtext(CLIENT + "body")
-    expect(notice.get("from") == DOMAIN and "\"<b>Tom's & co</b>\"" in body, show(notice))
+    expect(notice.get("from") == DOMAIN and '"<b>Tom\'s & co</b>"' in body, show(notice))
     expect(made["password"] not in show(notice))
 
 
 @case
 def bad_requests_and_limits():
     n1, web = site().n1, new_user("max")
-    for attributes in ({"label": ""}, {"label": "x" * 101}, {"label": "two\nlines"},
-                       {"protocol": "imap"}, {"days": 0}, {"days": "soon"}, {"days": 3651}):
+    for attributes in (
+        {"label": ""},
+        {"label": "x" * 101},
+        {"label": "two\nlines"},
+        {"protocol": "imap"},
+        {"days": 0},
+        {"days": "soon"},
+        {"days": 3651},
+    ):
         answer = request(web, "create", **{"label": "phone", "protocol": "xmpp", **attributes})
         expect(condition(answer) == "bad-request", attributes, show(answer))
     made = [make(web, f"phone {n}") for n in range(10)]
@@ -286,7 +362,9 @@ def bad_requests_and_limits():
     expect(refused.returncode and "no device password" in refused.stderr, refused.stderr)
     n1.ctl("setting", "set", "auth.device_passwords", 0)
     try:
-        expect(not works(n1, "max", made[0]) and not devices.scram(n1, "max", made[0]["password"])[0])
+        expect(
+            not works(n1, "max", made[0]) and not devices.scram(n1, "max", made[0]["password"])[0]
+        )
         expect(condition(request(web, "create", label="x", protocol="sip")) == "not-allowed")
     finally:
         n1.ctl("setting", "set", "auth.device_passwords", 10)
@@ -311,8 +389,10 @@ def a_session_is_resumed_only_with_its_own_credential():
     n1, web = site().n1, new_user("rita")
     made = make(web, "phone")
     catch_up()
-    for first, second, is_resumed in ((PASSWORD.format("rita"), made["password"], False),
-                                      (made["password"], made["password"], True)):
+    for first, second, is_resumed in (
+        (PASSWORD.format("rita"), made["password"], False),
+        (made["password"], made["password"], True),
+    ):
         wire = tokens.bound(n1, plain("rita", first))
         sm_id = wire.enable().get("id")
         wire.cut()
@@ -334,8 +414,10 @@ def a_rename_ends_only_those_of_softphones():
     expect(works(n1, "married", phone) and devices.scram(n1, "married", phone["password"])[0])
     with sip.Agent(n1, "married", password=softphone["password"]) as agent:
         agent.register(status=401)
-    states = [one["state"] for one in ctl_json(n1, "device-password", "list", "married")[
-        "devicePasswords"]]
+    states = [
+        one["state"]
+        for one in ctl_json(n1, "device-password", "list", "married")["devicePasswords"]
+    ]
     expect(states == ["active", "renamed"], states)
 
 
@@ -347,7 +429,9 @@ def they_expire_with_their_sessions():
         provider = devices.enable(node)
         node.ctl("setting", "set", "auth.device_password_days", 1)
         web = devices.web_login(node, provider, "eve")
-        expect(condition(request(web, "create", label="x", protocol="xmpp", days=2)) == "bad-request")
+        expect(
+            condition(request(web, "create", label="x", protocol="xmpp", days=2)) == "bad-request"
+        )
         made, created = make(web, "phone"), time.time()
         token = devices.fast_token(node, "eve", made["password"])
 
@@ -377,7 +461,9 @@ def they_follow_a_moved_user():
         phone, lost, softphone = make(web, "phone"), make(web, "lost"), make(web, "desk", "sip")
         east.ctl("user", "move", "mia", "west")
         expect(works(west, "mia", lost) and devices.scram(west, "mia", phone["password"])[0])
-        expect(devices.scram(west, "mia", PASSWORD.format("mia"))[0] and not works(east, "mia", lost))
+        expect(
+            devices.scram(west, "mia", PASSWORD.format("mia"))[0] and not works(east, "mia", lost)
+        )
         with sip.Agent(west, "mia", password=softphone["password"]) as agent:
             agent.register()
         refused = east.ctl("device-password", "revoke", "mia", "all", "--yes", may_fail=True)

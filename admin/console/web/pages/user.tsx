@@ -220,6 +220,39 @@ function State({ person: { account, entry, lines, isOnHold } }: { person: Person
   );
 }
 
+function DevicePasswords({ user }: { user: string }) {
+  const { data } = useQuery("DevicePasswordService_List", { user }, [ON_ACTION]);
+  if (!data?.devicePasswords?.length) return null;
+  return (
+    <>
+      <h3>{t("Device passwords")}</h3>
+      <Table
+        rows={data.devicePasswords}
+        rowKey={(row) => row.id}
+        empty={t("None")}
+        columns={[
+          [t("Name"), (row) => row.label],
+          [t("Protocol"), (row) => row.protocol.toUpperCase()],
+          "state",
+          "createdUs",
+          [t("Last login"), (row) => formatTime(row.usedUs)],
+          "expiresUs",
+        ]}
+        actions={({ id, label }) => (
+          <Action
+            id="DevicePasswordService_Revoke"
+            name={t("Revoke")}
+            subject={label}
+            values={{ user, id }}
+            look="danger"
+            text={t("That device is logged out. Only the user can make a new device password.")}
+          />
+        )}
+      />
+    </>
+  );
+}
+
 function Devices({ user }: { user: string }) {
   const forget = (
     <Action
@@ -267,6 +300,7 @@ function Devices({ user }: { user: string }) {
           "expiresSeconds",
         ]}
       />
+      <DevicePasswords user={user} />
       {may("PushDeviceService_ListOfUser") && (
         <>
           <h3>{t("Push devices")}</h3>
