@@ -103,6 +103,17 @@ static int restored_passwords(struct restored_list *list, const struct restored_
     return rc;
 }
 
+static int restored_device_passwords(struct restored_list *list,
+                                     const struct restored_kind *kind)
+{
+    (void)kind;
+    int rc = 0;
+    READ_EACH (read_users, it, list->view, SPAN_NONE, SIZE_MAX, &rc)
+        if (it.row->device_passwords.len > 0)
+            restored_add(list, it.user);
+    return rc;
+}
+
 static int restored_accounts(struct restored_list *list, const struct restored_kind *kind)
 {
     (void)kind;
@@ -150,6 +161,8 @@ static const struct restored_kind restored_kinds[] = {
     {"room_affiliation", "members of rooms, without later bans",
      "presencectl room affiliate ROOM USER outcast", .find = restored_uncounted},
     {"password", "local passwords", "presencectl user passwd USER", .find = restored_passwords},
+    {"device_password", "users with device passwords",
+     "presencectl device-password revoke USER all", .find = restored_device_passwords},
     {"sip_password", "SIP passwords", "presencectl user update USER --sip-password-stdin",
      .find = restored_uncounted},
     {"oauth_grant", "OAuth grants and SOAP sessions", "presencectl oauth rotate --revoke",

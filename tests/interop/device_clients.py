@@ -22,8 +22,8 @@ from cases import case, expect, wait_for
 from desk import NOBODY, Desk
 from provisioning import ctl_json
 from server import DOMAIN, PASSWORD, Cluster
-from sip_clients import Baresip
 from sip_site import records
+from softphone import Baresip
 from wire import signed_in
 
 ALICE, RESCUE = f"alice@{DOMAIN}", f"rescue@{DOMAIN}"
@@ -61,6 +61,7 @@ def site():
     keycloak.log_in(page, "alice")
     page.see(chat.READY, "")
     chat.choose(page, "#me", "Settings")
+    page.see("dialog", "Your password is managed by your organization")
     return types.SimpleNamespace(
         n1=n1, n2=n2, page=page, browser=browser, colleague=signed_in(n1, "rescue")
     )

@@ -8,6 +8,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/container_of.h"
 #include "cluster/services/config/node_config.h"
+#include "cluster/services/credential/credential_policy.h"
 #include "cluster/services/directory/directory_home.h"
 #include "cluster/services/directory/directory_user.h"
 #include "cluster/services/ldap/ldap_auth.h"
@@ -28,6 +29,12 @@ static const char *const uds_editable[][2] = {{"displayName", "display_name"},
                                               {"mobileNumber", "mobile_number"},
                                               {"pager", "pager_number"}};
 enum { UDS_UUID_SIZE = 36, UDS_EDITABLE = COUNT_OF(uds_editable) };
+
+static bool uds_is_sso_only(const struct uds_call *call, const Admin__EndUser *user)
+{
+    const struct credential_policy_use use = {CREDENTIAL_PASSWORD, .account = user->address};
+    return credential_policy_check(call->view, use).reason == LOGIN_REASON_SSO_ONLY;
+}
 
 static struct span uds_boolean(bool value)
 {
@@ -85,6 +92,8 @@ static void uds_write_account(struct uds_call *call, const Admin__EndUser *user)
     xml_builder_open(out, "accountType");
     xml_builder_attr(out, "useLdapAuth",
                      uds_boolean(ldap_auth_is_enabled(call->view, user->ldap_directory)));
+    if (uds_is_sso_only(call, user))
+        xml_builder_attr(&call->out, "ssoOnly", SPAN("true"));
     xml_builder_text(out, user->ldap_directory[0] ? SPAN("ldap") : SPAN("local"));
     xml_builder_close(out);
     xml_builder_open(out, "homeCluster");
@@ -128,13 +137,17 @@ static void uds_reply_with_user(struct uds_call *call, const Admin__EndUser *use
     uds_call_finish(call);
 }
 
+static bool uds_can_change_password(const struct uds_call *call, const Admin__EndUser *user)
+{
+    return user->home_cluster && !ldap_auth_is_enabled(call->view, user->ldap_directory) &&
+           !uds_is_sso_only(call, user);
+}
+
 static void uds_reply_with_credentials(struct uds_call *call, const Admin__EndUser *user)
 {
     uds_call_begin(call, "credentials");
     xml_builder_open(&call->out, "password");
-    xml_builder_attr(&call->out, "editable",
-                     uds_boolean(user->home_cluster &&
-                                 !ldap_auth_is_enabled(call->view, user->ldap_directory)));
+    xml_builder_attr(&call->out, "editable", uds_boolean(uds_can_change_password(call, user)));
     uds_call_finish(call);
 }
 
@@ -168,9 +181,7 @@ void uds_user_policy(struct uds_call *call)
         return;
     }
     uds_call_begin(call, "userPolicy");
-    xml_builder_leaf_bool(&call->out, "canChangePassword",
-                          user->home_cluster &&
-                              !ldap_auth_is_enabled(call->view, user->ldap_directory));
+    xml_builder_leaf_bool(&call->out, "canChangePassword", uds_can_change_password(call, user));
     xml_builder_leaf_bool(&call->out, "canEditProfile",
                           user->home_cluster && !user->ldap_directory[0]);
     uds_call_finish(call);

@@ -206,13 +206,15 @@ export async function readUser(
       t("You signed in with another account than the address that you entered."),
     );
   if (!response.ok) throw new Error(user.textContent);
+  const type = child(user, "accountType");
   const uri = child(child(user, "serviceProfile"), "uri")?.textContent;
   return {
     profile:
       uri && !isOutside && !site.isPublic
         ? await readProfile(response.url, uri).catch(() => [])
         : [],
-    canChangePassword: child(user, "accountType")?.getAttribute("useLdapAuth") === "false",
+    canChangePassword:
+      type?.getAttribute("useLdapAuth") === "false" && !type.hasAttribute("ssoOnly"),
   };
 }
 
