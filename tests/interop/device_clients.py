@@ -83,6 +83,22 @@ def make(label, protocol="xmpp"):
     return password
 
 
+def sign_in_again():
+    """Keycloak asks for the password unless its session began during the last minute."""
+    page = site().page
+    page.click("dialog [aria-label=Close]")
+    chat.choose(page, "#me", "Settings")
+    page.click(f"{SECTION} button:text-is('New device password')")
+    page.click("dialog [type=submit]:text-is('Sign in again')")
+    page.enter("#address", ALICE)
+    page.see(f"#kc-login, {chat.READY}", "")
+    if page.evaluate("!!document.querySelector('#kc-login')"):
+        page.type("#password", keycloak.PASSWORD)
+        page.click("#kc-login")
+    page.see(chat.READY, "")
+    chat.choose(page, "#me", "Settings")
+
+
 def revoke(label):
     page = site().page
     page.click(chat.button(f"Revoke: {label}"))
@@ -162,7 +178,7 @@ def send_xmpp(password, text):
 def one_login_serves_every_device_until_it_ends():
     s = site()
     with s.page:
-        dino, script = Dino(make("Laptop")), make("Script")
+        dino, script = Dino(make("Laptop")), make("Cron job")
         phone = started.enter_context(
             contextlib.closing(
                 Baresip("alice", "rescue", s.n2.address, "tcp", make("Softphone", "sip"))
@@ -178,6 +194,10 @@ def one_login_serves_every_device_until_it_ends():
         s.colleague.wait_message("from the script")
         expect(not send_xmpp(PASSWORD.format("alice"), "by her own password"))
 
+        s.n1.ctl("oauth", "revoke", "alice")  # the page's login now counts as an old one
+        sign_in_again()
+        make("Tablet")
+
         revoke("Laptop")
         wait_for("the end of Dino's session", lambda: "dino" not in resources(), END_S)
         chat.look(s.page, "device-passwords", SECTION, "Softphone")
@@ -187,9 +207,9 @@ def one_login_serves_every_device_until_it_ends():
 
         with s.browser.open(s.n1) as console:
             console.evaluate(f"void (location.hash = '/user/{ALICE}')")
-            console.click("tr:has-text('Script') button:text-is('Revoke')")
+            console.click("tr:has-text('Cron job') button:text-is('Revoke')")
             console.click("dialog [type=submit]")
-            console.gone("tr:has-text('Script')", "")
+            console.gone("tr:has-text('Cron job')", "")
         wait_for("the refusal", lambda: not send_xmpp(script, "revoked by the help desk"), END_S)
 
         s.n1.ctl("user", "disable", "alice")

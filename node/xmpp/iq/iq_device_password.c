@@ -314,10 +314,13 @@ static void device_make_notice(struct iq_device_password_change *change,
 /* Whether the user has just logged in to the web client, and nobody has revoked that login. */
 static bool device_is_login_fresh(const struct xmpp_iq *iq)
 {
-    const uint64_t login_s = iq->xmpp->login.web_login_s, now_s = monoclock_wall_us() / 1000000;
+    const struct xmpp_login *login = &iq->xmpp->login;
+    const uint64_t login_s = login->web_login_s, now_s = monoclock_wall_us() / 1000000;
     const struct grant grant = {.kind = GRANT_TOKEN,
                                 .user = iq->requester,
-                                .stamp.login_ms = login_s * 1000 + 999,
+                                .stamp.login_ms = login->token.login_ms ? login->token.login_ms
+                                                                        : login_s * 1000 + 999,
+                                .logins = {login->token.session, login->token.subject},
                                 .client = OAUTH_KEYS_WEB_CLIENT};
 
     return login_s + IQ_DEVICE_PASSWORD_LOGIN_S > now_s &&
