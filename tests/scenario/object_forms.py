@@ -208,7 +208,7 @@ def both_states(s):
             "oauthclient",
             {"name": "a", "redirect_uris": "app:/a", "secret": secret},
             {"redirect_uris": "app:/b", "rotate_refresh_tokens": True, "implicit_grant": True,
-             **note},
+             "scopes": "xmpp", **note},
         ),
         ("jabberconfig", {"name": "a.xml", "content": "<a/>"}, {"content": "<b/>", **note}),
         ("ldapfilter", {"name": "a", "filter": "(uid=*)"}, {"filter": "(cn=*)"}),
