@@ -26,8 +26,8 @@ static void a_new_key_signs_and_its_certificate_round_trips(void **state)
     assert_int_equal(read.certificate_count, 2);
     assert_int_equal(read.expires_s, NOW_S + 20LL * 365 * DAY_S);
 
-    struct saml_request request = {"_1",     "urn:sp", read.login_url, "https://sp.test/",
-                                   key.data, NOW_S};
+    struct saml_request request = {"_1",     "urn:sp",      read.login_url, "https://sp.test/",
+                                   key.data, .now_s = NOW_S};
     assert_int_equal(saml_request_write_url(&request, &url), 0);
     assert_non_null(strstr(url.data, "?a=1&b=2&SAMLRequest="));
     assert_non_null(strstr(url.data, "rsa-sha256&Signature="));
