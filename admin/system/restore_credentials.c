@@ -77,20 +77,34 @@ static int restored_objects(struct restored_list *list, const struct restored_ki
     return object_store_list(list->view, kind->objects, SPAN(""), SPAN(""), kind->each, list);
 }
 
-static int restored_roles(struct restored_list *list, const struct restored_kind *kind)
+static int restored_administrators(struct restored_list *list, bool shows_factor)
 {
-    (void)kind;
     int rc = 0;
     READ_EACH (read_users, it, list->view, SPAN_NONE, SIZE_MAX, &rc) {
         CLEANUP(strbuf_done) struct strbuf name = {0};
+        const char *factor =
+            it.row->second_factor ? "second factor of the backup" : "no second factor";
 
         if (it.row->is_disabled ||
             rpc_table_role_parse(span_text(it.row->role)) <= RPC_ROLE_ANYONE)
             continue;
-        strbuf_printf(&name, "%.*s (%s)", SPAN_ARG(it.user), it.row->role);
+        strbuf_printf(&name, "%.*s (%s)", SPAN_ARG(it.user),
+                      shows_factor ? factor : it.row->role);
         restored_add(list, strbuf_span(&name));
     }
     return rc;
+}
+
+static int restored_roles(struct restored_list *list, const struct restored_kind *kind)
+{
+    (void)kind;
+    return restored_administrators(list, false);
+}
+
+static int restored_factors(struct restored_list *list, const struct restored_kind *kind)
+{
+    (void)kind;
+    return restored_administrators(list, true);
 }
 
 static int restored_passwords(struct restored_list *list, const struct restored_kind *kind)
@@ -156,6 +170,8 @@ static const struct restored_kind restored_kinds[] = {
      "presencectl admincert revoke FILE", .find = restored_admin_ca},
     {"admin_role", "users with an admin role", "presencectl user role USER none",
      .find = restored_roles},
+    {"second_factor", "administrators' second factors, with the recovery codes used since",
+     "presencectl totp reset USER", .find = restored_factors},
     {"account", "enabled accounts, also of users who have left since",
      "presencectl user disable USER", .find = restored_accounts},
     {"room_affiliation", "members of rooms, without later bans",

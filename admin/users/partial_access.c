@@ -55,6 +55,13 @@ static void access_of_user(struct partial_access *access, const struct statedb_v
     strbuf_printf(&text, "it has the role %s%s", account->role,
                   account->is_team_role ? ", through a team" : "");
     access_add(access, &text, arena);
+    strbuf_printf(&text, "%s; `presencectl totp reset %s` makes a new one",
+                  account->second_factor
+                      ? "it has the second factor of the backup, and recovery codes that were "
+                        "used since then work again"
+                      : "it has no second factor",
+                  address);
+    access_add(access, &text, arena);
 }
 
 static void access_of_room(struct partial_access *access, const struct statedb_view *view,

@@ -189,5 +189,110 @@ def disabling_at_home_reaches_peers_that_are_added_later():
         expect(not opens(node)[0], "a revoked token works again at", node.name)
 
 
+@functools.cache
+def peer_of_hq():
+    node = start(Server(name="us", pki=hq().pki))
+    peers.peer(hq(), node)
+    return node
+
+
+def list_at_peer(name):
+    """Adds a user at hq, who is an admin without IM at its peer."""
+    add_user(name, hq())
+    add_user(name, peer_of_hq(), options=("--home-cluster", "false"))
+    peer_of_hq().ctl("user", "role", name, "admin")
+    return console_session(peer_of_hq(), name)
+
+
+@case
+def removing_a_disabled_user_keeps_the_account_at_a_peer_closed():
+    home, peer = hq(), peer_of_hq()
+
+    def is_open(session):
+        return admin_call(peer, "/v1/domains", token=session).ok
+
+    def is_disabled(name):
+        return ctl_json(peer, "enduser", "show", name).get("disabled", False)
+
+    sessions = {name: list_at_peer(name) for name in ("ida", "jon", "kim")}
+    expect(all(map(is_open, sessions.values())))
+    for name, session in sessions.items():
+        home.ctl("user", "disable", name)
+        wait_for(f"the end of {name}", lambda session=session: not is_open(session), 60)
+    home.ctl("user", "enable", "ida")
+    second = wait_for("a new login", lambda: console_session(peer, "ida"), 60)
+    expect(is_open(second) and not is_open(sessions["ida"]), "the old session has returned")
+    home.ctl("enduser", "update", "jon", "--address", f"jonas@{DOMAIN}")
+    home.ctl("user", "move", "kim", "us")
+    peer.ctl("user", "enable", "kim")
+    home.ctl("user", "disable", "ida")
+    home.ctl("user", "remove", "ida", "--yes")
+    wait_for("the disabled account", lambda: is_disabled("ida"), 60)
+    expect(not is_open(second) and not console_session(peer, "ida"))
+    expect(not is_disabled("jon") and not is_disabled("kim"), "a rename or move has disabled one")
+    peer.ctl("user", "enable", "ida")
+    expect(console_session(peer, "ida") and not is_open(second))
+
+
+@case
+def a_move_names_the_credentials_that_it_ends():
+    node = hq()
+    peer_of_hq()
+    node.ctl("setting", "set", SETTING, "true")
+    made = make_credentials("max")
+    says(node.ctl("user", "move", "max", "us", "--dry-run"), 0, "end with the account", *made)
+    expect(all(working(made)))
+    says(node.ctl("user", "move", "max", "us"), 0, "end with the account", *made)
+    expect(not any(working(made)))
+
+
+@case
+def a_restore_names_the_second_factors():
+    node = hq()
+    for name in ("pam", "rob"):
+        add_user(name, node)
+        node.ctl("user", "role", name, "admin")
+    node.ctl("totp", "reset", "rob", "--yes")
+    backup = peers.back_up(node)
+    for name, text in [("pam", "no second factor"), ("rob", "second factor of the backup")]:
+        node.ctl("totp", "reset", name, "--yes")
+        node.ctl("user", "remove", name, "--yes")
+        says(node.ctl("backup", "restore", *backup, "--user", name), 0, text,
+             f"presencectl totp reset {name}@{DOMAIN}")
+    with contextlib.closing(Server(pki=node.pki, name="drill")) as copy:
+        says(copy.start_blank().ctl("cluster", "restore", *backup, "--isolated"), 0,
+             "presencectl totp reset USER", f"pam@{DOMAIN} (no second factor)",
+             f"rob@{DOMAIN} (second factor of the backup)")
+
+
+@case
+def a_new_address_at_a_telephony_cluster_is_no_departure():
+    node = start(Server(name="central", pki=hq().pki))
+    t2 = start(Telephony(pki=node.pki, name="t2"))
+    tokens.enable(t2)
+    add_app_user(t2, "axl", "axl")
+    t2.ctl("domain", "add", "new.test")
+    for name in ("bob", "lou"):
+        add_user(name, node, t2)
+    node.ctl("telephony", "add", "t2", "--address", t2.address, "--axl-user", "axl",
+             "--ca-certificate", node.pki / "ca.pem", "--axl-password-stdin",
+             stdin=PASSWORD.format("axl"))
+    node.ctl("telephony", "sync", "t2")
+    wires = [tokens.token_login(node, tokens.get_tokens(t2, name)["access_token"])
+             for name in ("bob", "lou")]
+
+    def is_online(wire):
+        return wire.jid.split("/")[1] in node.ctl("session", "list").stdout
+
+    expect(all(map(is_online, wires)))
+    t2.ctl("oauth", "revoke", "bob")
+    for name in ("bob", "lou"):
+        t2.ctl("enduser", "update", name, "--address", f"{name}@new.test", "--name", name)
+    t2.ctl("user", "disable", "lou")
+    node.ctl("telephony", "sync", "t2")
+    wait_for("the end of the leaver's session", lambda: not is_online(wires[1]), 60)
+    expect(is_online(wires[0]), "a new address has ended the session")
+
+
 if __name__ == "__main__":
     sys.exit(cases.main(started.close))

@@ -10,6 +10,7 @@
 #include "cluster/services/oauth/oauth_keys.h"
 #include "proto/rpc/object/kinds_ldap.h"
 #include "replication/read/read.h"
+#include "replication/read/read_address.h"
 
 enum { SHARING_CLOCK_AHEAD_MAX_MS = 60000, SHARING_ID_MAX = 256 };
 
@@ -80,8 +81,12 @@ struct sharing_export {
 
 static bool sharing_has_left(const struct statedb_view *view, const Admin__TokenRevocation *row)
 {
+    CLEANUP(arena_done) struct arena arena = {0};
     READ_OWNED Store__UserRow *account = NULL;
-    const int rc = read_user(view, span_text(row->address), &account);
+    struct span address = span_text(row->address);
+    int rc = read_address_now(view, row->version, &arena, &address);
+    if (rc >= 0)
+        rc = read_user(view, address, &account);
     return rc == 0 || (rc == 1 && account->is_disabled);
 }
 

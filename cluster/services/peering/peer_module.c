@@ -6,6 +6,7 @@
 #include "cluster/services/core/services_propose.h"
 #include "cluster/services/directory/directory_account.h"
 #include "cluster/services/directory/directory_home.h"
+#include "cluster/services/grant/grant_credential.h"
 #include "cluster/services/object/object_rpc.h"
 #include "cluster/services/peering/peer_home.h"
 #include "cluster/services/peering/peer_info.h"
@@ -142,6 +143,12 @@ static char *peer_move_advice(struct rpc_call *call, const Store__PeerRow *peer,
     strbuf_add_text(&advice, peer_mesh_move_warning(view, peer, &call->arena));
     if (directory_user_by_address(view, span_text(user), &call->arena, &entry) == 1)
         peer_home_advise(view, peer, entry, &advice);
+    const char *made = call->caller.role == RPC_ROLE_ADMIN /* who may list credentials */
+                           ? grant_credential_warning(view, user, &call->arena)
+                           : "";
+    if (made[0] && advice.size > 0 && advice.data[advice.size - 1] != '\n')
+        strbuf_add_byte(&advice, '\n');
+    strbuf_add_text(&advice, made);
     return arena_text(&call->arena, strbuf_span(&advice));
 }
 

@@ -112,6 +112,27 @@ static void follow_missed(struct apply *a, const Peering__DirectoryEntry *entry)
             apply_compare_state_due(a, peers->ids[i]);
 }
 
+/* A hidden entry closes the local account without IM (grant_is_disabled()). That account's
+ * grants must not return with the user, and it must stay closed when the user is removed. The
+ * withdrawal of a moved or renamed user has neither of the two attributes. */
+static void follow_leaver(struct apply *a, const Peering__DirectoryEntry *entry)
+{
+    const struct span address = span_text(entry->address);
+    const bool is_gone = read_peer_attribute(entry, APPLY_OWN_ENTRY_DELETED) ||
+                         read_peer_attribute(entry, APPLY_OWN_ENTRY_ABSENT);
+
+    if (entry->kind != PEERING__DIRECTORY_ENTRY__KIND__USER ||
+        !(entry->is_removed ? is_gone : entry->is_hidden) ||
+        !apply_has_level(a, LEVEL_LOGIN_RULES))
+        return;
+    const uint64_t home = read_peer_home(a->view, address);
+    const Peering__DirectoryEntry *former =
+        read_peer_entry(a->view, a->peer, entry->kind, address, a->arena);
+    const bool was_hidden = former && former->is_hidden;
+    if ((!home || home == a->peer) && (entry->is_removed ? was_hidden : !was_hidden))
+        apply_users_follow_leaver(a, entry->address, entry->is_removed);
+}
+
 void apply_peer_users_receive(struct apply *a, const Peering__DirectoryPage *page)
 {
     bool *was_home = arena_zeroed(a->arena, page->n_entries + 1);
@@ -128,6 +149,7 @@ void apply_peer_users_receive(struct apply *a, const Peering__DirectoryPage *pag
             apply_users_forget_remote(a, address);
         if (follow_has_new_name(a, page->entries[i]))
             apply_roster_name_changed(a, address);
+        follow_leaver(a, page->entries[i]);
     }
     apply_homes_receive(a, a->peer, page);
     apply_peer_accounts_vacate(a);

@@ -174,6 +174,15 @@ static void directory_revoke(struct apply *a, char *name, const Store__UserRow *
         apply_upload_revoke(a, apply_address_account(a, span_text(name)), false);
 }
 
+/* Stores the row. */
+static void directory_end_grants(struct apply *a, char *name, Store__UserRow *row)
+{
+    row->credentials_index = a->index;
+    row->device_passwords.len = 0;
+    apply_user_put(a, span_text(name), row);
+    directory_revoke(a, name, row);
+}
+
 static void directory_replace(struct apply *a, const Store__UserPut *c, Store__UserRow *row)
 {
     const struct span user = span_text(c->user);
@@ -189,10 +198,7 @@ static void directory_replace(struct apply *a, const Store__UserPut *c, Store__U
         row->is_disabled = c->is_disabled;
         apply_event(a, c->is_disabled ? "user.disabled" : "user.enabled", user, SPAN_NONE);
     }
-    row->credentials_index = a->index;
-    row->device_passwords.len = 0;
-    apply_user_put(a, user, row);
-    directory_revoke(a, c->user, row);
+    directory_end_grants(a, c->user, row);
 }
 
 /* An update of the directory entry has `disabled` too, so one that was read before is stale. */
@@ -363,6 +369,23 @@ void apply_users_end_sessions(struct apply *a, char *user)
 
     if (row)
         directory_revoke(a, user, row);
+}
+
+void apply_users_follow_leaver(struct apply *a, char *user, bool is_removed)
+{
+    Store__UserRow *row = apply_user(a, span_text(user));
+    Store__UserPut put = STORE__USER_PUT__INIT;
+
+    if (!row || !row->is_im_disabled || row->is_disabled)
+        return;
+    if (is_removed) {
+        put.user = user;
+        put.is_disabled = true;
+        directory_note_switch(a, &put, row);
+        directory_replace(a, &put, row);
+    } else {
+        directory_end_grants(a, user, row);
+    }
 }
 
 static void directory_erase_messages(struct apply *a, struct span user,

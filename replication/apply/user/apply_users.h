@@ -27,6 +27,10 @@ void apply_users_account_with_id(struct apply *a, char *user,
 
 void apply_users_end_sessions(struct apply *a, char *user);
 
+/* Level 5. A peer's user has left. Ends the grants of the local account without IM at that
+ * address, if there is one. is_removed: also disables that account. */
+void apply_users_follow_leaver(struct apply *a, char *user, bool is_removed);
+
 /* Removes only the user's own rows, because the user has moved to a peer cluster. */
 void apply_users_remove_own(struct apply *a, char *user);
 /* Level 3. The same, but the archive is deleted in steps. */
