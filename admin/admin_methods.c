@@ -79,6 +79,7 @@
 #include "cluster/services/peering/peer_module.h"
 #include "cluster/services/pgfeed/pgfeed_module.h"
 #include "cluster/services/push/push_module.h"
+#include "cluster/services/scim/scim_service.h"
 #include "cluster/services/search/search_module.h"
 #include "cluster/services/sso/saml_refresh.h"
 #include "cluster/services/sso/sso_module.h"
@@ -129,6 +130,7 @@ static const struct services_module *const modules[] = {
     &job_module,
     &bulk_module,
     &ldap_sync_module,
+    &scim_service_module,
     &oauth_module,
     &telephony_module,
     &telephony_token_module,

@@ -42,7 +42,7 @@ SEEDS_HELP = ("HOST[:PORT] of the cluster's nodes, at most 32; the default port 
 # The services of the admin API by task, without the suffix "Service".
 API_TASKS = {
     "Users and contacts": "EndUser User Person Team Roster ContactGroup Domain "
-                          "FeatureGroupTemplate Bulk Job Migration",
+                          "FeatureGroupTemplate ScimSource Bulk Job Migration",
     "Presence and events": "Presence NamedEvent Event Session Pws Calendar CalendarServer",
     "Rooms and messages": "Room Message Webhook Announcement PushSettings PushApp PushDevice",
     "LDAP directories": "LdapSystem LdapDirectory LdapFilter LdapAuthentication Ldap",

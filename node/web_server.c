@@ -17,6 +17,7 @@
 #include "node/thread/service_thread.h"
 #include "node/web/edge/edge_service.h"
 #include "node/web/oauth/oauth_routes.h"
+#include "node/web/scim/scim_routes.h"
 #include "node/web/sso/sso_service.h"
 #include "node/web/uds/profile_file.h"
 #include "node/web/uds/uds_routes.h"
@@ -35,9 +36,11 @@ enum {
 
 /* Both end with NULL. */
 static const struct web_service *const web_main_services[] = {
-    &oauth_routes_service, &epas_routes_service,    &axl_routes_service,
-    &uds_routes_service,   &sso_service_routes,     &edge_service_routes,
-    &edge_service_health,  &webhook_routes_service, NULL,
+    &oauth_routes_service, &epas_routes_service,
+    &axl_routes_service,   &uds_routes_service,
+    &sso_service_routes,   &edge_service_routes,
+    &edge_service_health,  &webhook_routes_service,
+    &scim_routes_service,  NULL,
 };
 static const struct web_service *const web_profile_services[] = {
     &profile_file_service,

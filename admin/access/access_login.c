@@ -14,6 +14,7 @@
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/core/services_propose.h"
+#include "cluster/services/directory/directory_sync.h"
 #include "cluster/services/directory/directory_user.h"
 #include "cluster/services/grant/grant.h"
 #include "cluster/services/login/login_event.h"
@@ -75,7 +76,9 @@ static bool login_is_allowed(const struct admin_hooks_login *check, struct rpc_c
         login_report(check, user, LOGIN_REASON_NOT_ALLOWED);
         rpc_call_fail(
             call, RPC_STATUS_PERMISSION_DENIED, "log in by single sign-on",
-            "a password works only for an admin's local recovery login, if that is on");
+            directory_sync_has_password(view, span_text(user))
+                ? "no password opens the role of a user whose password SCIM has set"
+                : "a password works only for an admin's local recovery login, if that is on");
     } else {
         return true;
     }

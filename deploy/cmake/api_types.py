@@ -42,11 +42,13 @@ WRITE_ONLY = {
     "OutboundProxy": ("password",),
     "PresenceGateway": ("password",),
     "PushApp": ("key",),
+    "ScimSource": ("confirmLosses",),
     "TelephonyCluster": ("axlPassword", "phonePresence"),
     "Webhook": ("replaceUrl",),
 }
 # Replies also omit what is derived from a password, and a login's token, which becomes a cookie.
-INTERNAL = {"AppUser": ("verifier",), "EndUser": ("sipDigests",), "IlsConfig": ("passwordKey",),
+INTERNAL = {"AppUser": ("verifier",), "EndUser": ("scimKeys", "scimResource", "sipDigests"),
+            "IlsConfig": ("passwordKey",),
             "OauthClient": ("verifier",), "Webhook": ("verifier",), "Identity": ("sessionToken",)}
 OMITTED = {name: WRITE_ONLY.get(name, ()) + INTERNAL.get(name, ())
            for name in (*WRITE_ONLY, *INTERNAL)}

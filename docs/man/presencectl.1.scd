@@ -375,7 +375,7 @@ _NOUN_ *list*, _NOUN_ *show* _NAME_, _NOUN_ *remove* _NAME_ [--yes]
 
 The nouns are *domain*, *appuser*, *template*, *ucservice*, *profile*, *centralprofile*, *jabberconfig*, *telephony*,
 *gateway*, *acl*, *tlspeer*, *tlscontext*, *trunk*, *line*, *remotecluster*,
-*oauthclient*, *idp*, *calendar*, *backupschedule*, *feed*, *webhook*, *push-app*, *ldap* and *ldapfilter*. *ldapauth*, *ldapsystem*, *ils*, *sso*, *push* and *edge* exist once, and have only *show*
+*oauthclient*, *idp*, *calendar*, *backupschedule*, *feed*, *webhook*, *push-app*, *scim*, *ldap* and *ldapfilter*. *ldapauth*, *ldapsystem*, *ils*, *sso*, *push* and *edge* exist once, and have only *show*
 and *update*.
 
 *ldap preview*|*sync*|*status*|*cancel* _NAME_

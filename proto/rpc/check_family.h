@@ -54,6 +54,7 @@ static inline const struct check_family *check_family_at(size_t n)
          CHECK_FAMILY_REMOTE_S},
         {"auth", "SASL mechanisms that lock users out; OAuth", true, CHECK_FAMILY_SCAN_S},
         {"ldap", "LDAP servers, syncs and their schedules", false, CHECK_FAMILY_REMOTE_S},
+        {"scim", "SCIM sources that wait for confirmation", true, CHECK_FAMILY_LOCAL_S},
         {"sso", "The identity provider", false, CHECK_FAMILY_REMOTE_S},
         {"telephony", "Telephony clusters and their users", true, CHECK_FAMILY_SCAN_S},
         {"phone", "Presence gateways and the publish trunk", true, CHECK_FAMILY_SCAN_S},

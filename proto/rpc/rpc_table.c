@@ -8,7 +8,7 @@ static const char *const role_names[RPC_ROLE_COUNT] = {
     [RPC_ROLE_VIEWER] = "viewer",     [RPC_ROLE_AUDITOR] = "auditor",
     [RPC_ROLE_HELPDESK] = "helpdesk", [RPC_ROLE_OPERATOR] = "operator",
     [RPC_ROLE_ADMIN] = "admin",       [RPC_ROLE_SENDER] = "sender",
-    [RPC_ROLE_PRESENCE] = "presence",
+    [RPC_ROLE_PRESENCE] = "presence", [RPC_ROLE_SCIM] = "scim",
 };
 
 const struct rpc_method *rpc_table_find(const struct rpc_table *t, struct span path)
@@ -50,8 +50,8 @@ enum rpc_role rpc_table_role_parse(struct span name)
 
 enum rpc_role rpc_table_token_role_parse(struct span name)
 {
-    if (span_is(name, role_names[RPC_ROLE_PRESENCE]))
-        return RPC_ROLE_PRESENCE;
-    return span_is(name, role_names[RPC_ROLE_SENDER]) ? RPC_ROLE_SENDER
-                                                      : rpc_table_role_parse(name);
+    for (unsigned role = RPC_ROLE_SCIM; role < RPC_ROLE_VIEWER; role++)
+        if (span_is(name, role_names[role]))
+            return (enum rpc_role)role;
+    return rpc_table_role_parse(name);
 }

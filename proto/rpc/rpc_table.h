@@ -19,6 +19,7 @@ enum rpc_kind { RPC_KIND_UNARY, RPC_KIND_SERVER_STREAM, RPC_KIND_CLIENT_STREAM }
 enum rpc_role {
     RPC_ROLE_UNSET,
     RPC_ROLE_ANYONE,   /* no certificate needed */
+    RPC_ROLE_SCIM,     /* of API tokens that only provision by SCIM; no method has it */
     RPC_ROLE_SENDER,   /* of API tokens that only send messages; HELPDESK includes it */
     RPC_ROLE_PRESENCE, /* of API tokens that only read presence */
     RPC_ROLE_VIEWER,   /* reads */
@@ -68,5 +69,5 @@ bool rpc_table_includes(enum rpc_role role, enum rpc_role other);
 /* Convert a role to its name ("viewer") and back; an unknown name gives RPC_ROLE_UNSET. */
 const char *rpc_table_role_name(enum rpc_role role);
 enum rpc_role rpc_table_role_parse(struct span name);
-/* The same for an API token, which may also have the role sender or presence. */
+/* The same for an API token, which may also have the role sender, presence or scim. */
 enum rpc_role rpc_table_token_role_parse(struct span name);

@@ -89,6 +89,7 @@ enum {
     LEVEL_RECENT_ANNOUNCEMENTS = 4,
 
     LEVEL_COPY_CONTENT = 5,       /* a message is a copy only if its content is the same */
+    LEVEL_SCIM = 5,               /* every node keeps the indexes of provisioned users */
     LEVEL_GENERATIONS = 5,        /* the log has an identity */
     LEVEL_LOGIN_RULES = 5,        /* tokens show their login, and are limited to scopes */
     LEVEL_ROOM_MAKERS = 5,        /* a room forgets its creator when that user is removed */

@@ -122,6 +122,7 @@ def samples(node):
         "remotecluster": ({"Address": free_address()}, *described),
         "sso": (None, "clockSkewSeconds", "Clock skew", "77"),
         "syslog": (None, "port", "Port", "7777"),
+        "scim": ({}, "domain", "Domain", "staff.test"),
         "telephony": (telephony_form(), "axlUser", "AXL user", "other"),
         "template": ({}, *described),
         "tlscontext": ({}, *described),

@@ -280,6 +280,10 @@ def both_states(s):
         ("webhook", {"name": "a", "user": f"ann@{DOMAIN}"},
          {"user": "", "room": f"ops@conference.{DOMAIN}", "enabled": False, "per_minute": 9}),
         ("webhook", {"name": "b", "user": f"ann@{DOMAIN}"}, {"user": "", "team": "Ops"}),
+        ("scim", {"name": "a"},
+         {"at_public_url": True, "domain": DOMAIN, "feature_group_template": "a",
+          "follow_renames": False, "accept_passwords": True, "take_over": "ann",
+          "role_teams": "Ops", "max_disable_percent": 50}),
         ("tlscontext", {"name": "a"}, {"peer_subjects": a, **note}),
         (
             "line",

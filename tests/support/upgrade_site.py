@@ -339,6 +339,7 @@ class UpgradeSite(contextlib.ExitStack):
     def check_every_kind_has_a_sample(self):
         """A kind that the release lacks needs its sample after the upgrade."""
         self.n1.ctl("webhook", "add", "alerts", "--user", "root")
+        self.n1.ctl("scim", "add", "entra")
         self.n1.ctl("branding", "update", "--company", "Acme")
         found = [objects_of(node) for node in self.contents]
         missing = [noun for noun in found[0] if not any(one.get(noun) for one in found)]

@@ -140,7 +140,7 @@ static int cli_access_revoke(struct cli_command *command)
 
 static const struct cli_flag cli_access_token_flags[] = {
     {"valid", "DURATION", "How long it is valid. Default: 90d.", NULL},
-    {"role", "ROLE|sender|presence",
+    {"role", "ROLE|sender|presence|scim",
      "ROLE is viewer, auditor, helpdesk, operator or admin. Required.", NULL},
     {0},
 };

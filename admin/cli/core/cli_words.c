@@ -121,6 +121,7 @@ const struct cli_words_noun cli_words_nouns[] = {
     {"deleted", "What was removed and can be restored"},
     {"domain", "The domains of users' addresses"},
     {"template", "Feature group templates for new users"},
+    {"scim", "Identity providers that provision users and groups"},
     {"bulk", "Change many users from a table"},
     {"job", "Syncs and bulk jobs in the background"},
     {"migrate", "Import from Cisco IM and Presence"},

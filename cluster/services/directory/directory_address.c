@@ -141,7 +141,8 @@ static void rename_follow_names(struct object_edit *edit, struct strbuf *notice)
     const Admin__EndUser *former = edit->former;
     struct arena *arena = edit->arena;
 
-    if (user->ldap_directory[0] || rename_spells(user->directory_uri, user->address, arena))
+    if (user->ldap_directory[0] || user->scim_source[0] ||
+        rename_spells(user->directory_uri, user->address, arena))
         return;
     const bool is_id_kept = rename_is_local_part(user->name, user->address, arena);
     if (!is_id_kept && strcmp(user->name, former->name) == 0 &&

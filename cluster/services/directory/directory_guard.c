@@ -10,6 +10,7 @@
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/directory/directory_ldap.h"
 #include "proto/rpc/object/kinds_ldap.h"
+#include "proto/rpc/object/kinds_scim.h"
 #include "proto/rpc/object/kinds_sso.h"
 #include "proto/rpc/object/kinds_telephony.h"
 #include "replication/read/read.h"
@@ -67,19 +68,23 @@ size_t directory_guard_read_only_fields(const struct statedb_view *view,
 {
     CLEANUP(arena_wipe) struct arena scratch = {0};
     const Admin__LdapDirectory *directory = NULL;
+    const Admin__ScimSource *source = NULL;
     struct cluster_settings settings;
     size_t count = 0;
 
     *ret_fields = arena_zeroed(arena, sizeof(guard_mapped_fields));
-    if (!user->ldap_directory[0])
+    if (!user->ldap_directory[0] && !user->scim_source[0])
         return 0;
     cluster_settings_get(&settings, view);
     if ((role >= RPC_ROLE_OPERATOR && (!settings.locks_synced_fields || user->ldap_missing)) ||
-        OBJECT_READ(view, kinds_ldap_directory, span_text(user->ldap_directory), &scratch,
-                    &directory) != 1)
+        (user->scim_source[0]
+             ? OBJECT_READ(view, kinds_scim_source, span_text(user->scim_source), &scratch,
+                           &source)
+             : OBJECT_READ(view, kinds_ldap_directory, span_text(user->ldap_directory),
+                           &scratch, &directory)) != 1)
         return 0;
     for (size_t i = 0; i < COUNT_OF(guard_mapped_fields); i++)
-        if (guard_is_synced(directory, user, guard_mapped_fields[i]))
+        if (!directory || guard_is_synced(directory, user, guard_mapped_fields[i]))
             (*ret_fields)[count++] = UNCONST(guard_mapped_fields[i]);
     return count;
 }
@@ -88,20 +93,22 @@ static bool guard_allows_fields(struct object_edit *edit)
 {
     const Admin__EndUser *user = edit->object, *former = edit->former;
     char **fields = NULL;
-    const size_t count = user->ldap_directory[0] /* not after convert_to_local */
-                             ? directory_guard_read_only_fields(edit->view, former, edit->role,
-                                                                edit->arena, &fields)
-                             : 0;
+    const size_t count =
+        user->ldap_directory[0] || user->scim_source[0] /* not after convert_to_local */
+            ? directory_guard_read_only_fields(edit->view, former, edit->role, edit->arena,
+                                               &fields)
+            : 0;
 
     for (size_t i = 0; i < count; i++)
         if (!object_value_equal(former, user, fields[i]))
-            return object_value_fail(&edit->error,
-                                     edit->role < RPC_ROLE_OPERATOR
-                                         ? RPC_STATUS_PERMISSION_DENIED
-                                         : RPC_STATUS_FAILED_PRECONDITION,
-                                     "change it in the directory, then sync",
-                                     "%s of %.150s is synced from the LDAP directory %.128s",
-                                     fields[i], former->address, former->ldap_directory);
+            return object_value_fail(
+                &edit->error,
+                edit->role < RPC_ROLE_OPERATOR ? RPC_STATUS_PERMISSION_DENIED
+                                               : RPC_STATUS_FAILED_PRECONDITION,
+                "change it in the directory, then sync",
+                "%s of %.150s is synced from the %s %.128s%s", fields[i], former->address,
+                former->scim_source[0] ? "SCIM source" : "LDAP directory",
+                former->ldap_directory, former->scim_source);
     return true;
 }
 
@@ -183,7 +190,7 @@ static bool guard_allows_address(struct object_edit *edit)
 
     if (former && strcmp(former->address, user->address) == 0)
         return true;
-    if (former && former->ldap_directory[0])
+    if (former && (former->ldap_directory[0] || former->scim_source[0]))
         return object_value_fail(
             &edit->error, RPC_STATUS_PERMISSION_DENIED, GUARD_HINT,
             "changing the address of a synced user needs the role operator");

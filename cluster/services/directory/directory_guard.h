@@ -3,7 +3,7 @@
  * to another person's messages. The exception is the reset of a local password (SECURITY.md).
  *
  * - An account with a role needs that role.
- * - The fields that an LDAP sync fills need the role operator. With the setting
+ * - The fields that an LDAP sync or SCIM fills need the role operator. With the setting
  *   directory.lock_synced_fields, only the sync changes them.
  * - A name by which another system logs a user in needs the role operator. The caller could
  *   otherwise give the account a name that the caller has in that system.

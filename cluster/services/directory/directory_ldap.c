@@ -2,6 +2,8 @@
 #include "cluster/services/directory/directory_ldap.h"
 
 #include "base/util/cleanup.h"
+#include "cluster/services/directory/directory_grant.h"
+#include "cluster/services/directory/directory_sync.h"
 #include "proto/rpc/object/kinds_ldap.h"
 
 bool directory_ldap_allows_password(const struct statedb_view *view, const Admin__EndUser *user,
@@ -31,11 +33,21 @@ static bool convert_to_local(struct object_edit *edit, Admin__EndUser *user)
     if (edit->role < RPC_ROLE_OPERATOR)
         return object_value_fail(&edit->error, RPC_STATUS_PERMISSION_DENIED,
                                  "ask an administrator with that role",
-                                 "making an LDAP user local needs the role operator");
+                                 "making %s user local needs the role operator",
+                                 user->scim_source[0] ? "a SCIM" : "an LDAP");
     object_value_clear(user, "ldap_directory");
     object_value_clear(user, "ldap_id");
-    if (user->ldap_missing)
-        user->disabled = user->ldap_missing = false;
+    directory_sync_set_active(user, true);
+    if (user->scim_source[0]) {
+        edit->notice = "this is a local user now";
+        if (user->scim_password && !edit->password) {
+            edit->password = directory_grant_void_password(
+                edit->view, ((const Admin__EndUser *)edit->former)->address, edit->arena);
+            edit->notice =
+                "this is a local user now; set a password with presencectl user passwd";
+        }
+        return true;
+    }
     edit->notice =
         edit->password
             ? "this is a local user now, until a sync finds an entry with the user ID"
@@ -47,10 +59,17 @@ static bool convert_to_local(struct object_edit *edit, Admin__EndUser *user)
 bool directory_ldap_stage(struct object_edit *edit)
 {
     Admin__EndUser *user = edit->object;
-    const bool converts = user->convert_to_local && user->ldap_directory[0];
+    const bool converts =
+        user->convert_to_local && (user->ldap_directory[0] || user->scim_source[0]);
 
     user->convert_to_local = false;
     if (converts && !convert_to_local(edit, user))
         return false;
+    if (converts || user->ldap_directory[0]) { /* both replace a password that SCIM has set */
+        static const char *const fields[] = {"scim_source", "scim_resource", "scim_keys",
+                                             "scim_password"};
+        for (size_t i = 0; i < COUNT_OF(fields); i++)
+            object_value_clear(user, fields[i]);
+    }
     return !edit->password || directory_ldap_allows_password(edit->view, user, &edit->error);
 }

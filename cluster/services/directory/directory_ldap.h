@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Rules for changes that an administrator makes to a user who is synced from LDAP. Threads:
- * any. */
+/* Rules for changes that an administrator makes to a user who is synced from LDAP or SCIM.
+ * Threads: any. */
 #pragma once
 
 #include "cluster/services/object/object_edit.h"

@@ -12,6 +12,7 @@
 #include "cluster/services/directory/directory_user.h"
 #include "cluster/services/directory/directory_user_rpc.h"
 #include "presenced/admin/v1/team.rpc.h"
+#include "proto/rpc/object/kinds_scim.h"
 #include "replication/apply/chat/apply_room_team.h"
 #include "replication/apply/refusal.h"
 #include "replication/apply/user/apply_team.h"
@@ -282,6 +283,18 @@ static void team_begin_steps(struct rpc_call *call, Store__TeamChange change)
     team_propose(call, team_begin_edit(call, change), team_step_applied);
 }
 
+/* A SCIM group's members are stored only in its team, so two groups cannot share one. */
+static bool team_shares_scim_source(const Admin__Team *team, const Admin__Team *other)
+{
+    for (size_t i = 0; i < team->n_ldap_groups; i++)
+        for (size_t k = 0; k < other->n_ldap_groups; k++)
+            if (span_has_prefix(span_text(team->ldap_groups[i]->directory),
+                                SPAN(KINDS_SCIM_LINK)) &&
+                strcmp(team->ldap_groups[i]->directory, other->ldap_groups[k]->directory) == 0)
+                return true;
+    return false;
+}
+
 static void directory_team_rpc_link(struct rpc_call *call,
                                     const Admin__LinkTeamRequest *request)
 {
@@ -302,6 +315,9 @@ static void directory_team_rpc_link(struct rpc_call *call,
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,
                       "give both the same one: presencectl team role TEAM ROLE",
                       "%s would lose its role (%s)", other->team, other->role);
+    } else if (team && team_shares_scim_source(team, other)) {
+        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "presencectl team unlink",
+                      "a team has at most one group of each SCIM source");
     } else if (team && team->rooms + other->rooms > APPLY_ROOM_TEAM_ROOMS_MAX) {
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, NULL,
                       "a team is a member of at most %d rooms", (int)APPLY_ROOM_TEAM_ROOMS_MAX);

@@ -10,6 +10,7 @@
 #include "cluster/services/config/public_url.h"
 #include "cluster/services/object/object_store.h"
 #include "proto/http/http_msg.h"
+#include "proto/rpc/object/kinds_scim.h"
 #include "proto/rpc/object/kinds_sso.h"
 #include "proto/rpc/object/kinds_webhook.h"
 #include "proto/rpc/object/object_rules.h"
@@ -138,7 +139,7 @@ bool edge_policy_is_public_service(const struct sockaddr_storage *peer, struct s
         "/jabber-config",    "/ssosp/oauth/",
         "/ssosp/saml/",      "/ssosp/oidc/",
         "/ssosp/ws/public/", "/.well-known/oauth-authorization-server",
-        KINDS_WEBHOOK_PATH,
+        KINDS_WEBHOOK_PATH,  (KINDS_SCIM_PATH "/"),
     };
     for (size_t i = 0; edge_policy_has(peer, EDGE_PUBLIC) && i < COUNT_OF(allowed); i++)
         if (span_has_prefix(path, span_text(allowed[i])))

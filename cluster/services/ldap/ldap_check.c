@@ -9,6 +9,7 @@
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/ldap/ldap_schedule.h"
 #include "cluster/services/ldap/ldap_sync.h"
+#include "proto/rpc/object/kinds_scim.h"
 #include "replication/read/read_team.h"
 #include "replication/replica.h"
 
@@ -130,7 +131,7 @@ static void ldap_check_team_role(struct check_report *c, Admin__LdapDirectory **
 {
     for (size_t i = 0; row->role[0] && i < row->n_links; i++) {
         const char *directory = row->links[i]->directory;
-        bool is_synced = false;
+        bool is_synced = span_has_prefix(span_text(directory), SPAN(KINDS_SCIM_LINK));
         for (size_t k = 0; k < count; k++)
             is_synced |=
                 directories[k]->sync_groups && strcasecmp(directories[k]->name, directory) == 0;

@@ -6,6 +6,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/utf8.h"
+#include "cluster/services/directory/directory_sync.h"
 #include "cluster/services/ldap/ldap_audit.h"
 #include "replication/apply/user/apply_team.h"
 #include "replication/raft/command.h"
@@ -119,23 +120,15 @@ static bool links_is_outdated(const struct ldap_sync *s, const struct ldap_links
                               const struct ldap_fetch_group *group)
 {
     const Store__TeamLink *link = links_of_group(s, team, group);
-    if (!link || !group->cn[0] || strcmp(link->cn, group->cn) == 0 ||
-        strcmp(team->name, group->cn) == 0)
-        return false;
-    const size_t size = strlen(link->cn);
-    return strncmp(team->name, link->cn, size) == 0 &&
-           (!team->name[size] || strncmp(team->name + size, " (", 2) == 0);
+    return link && group->cn[0] && strcmp(link->cn, group->cn) != 0 &&
+           strcmp(team->name, group->cn) != 0 &&
+           directory_sync_is_named_after(team->name, link->cn);
 }
 
 const char *ldap_links_spare_name(struct ldap_sync *s, const struct ldap_fetch_group *group,
                                   const char *cn)
 {
-    CLEANUP(strbuf_done) struct strbuf name = {0};
-    strbuf_printf(
-        &name, "%.*s (%.8s)",
-        SPAN_ARG(utf8_cut(span_text(cn), APPLY_TEAM_NAME_MAX - sizeof(" (12345678)"))),
-        job_run_uuid(s->run, span_text(group->id)));
-    return arena_text(&s->arena, strbuf_span(&name));
+    return directory_sync_spare_team(cn, job_run_uuid(s->run, span_text(group->id)), &s->arena);
 }
 
 static void links_send_merge(struct ldap_sync *s, const char *from, const char *to)

@@ -4,9 +4,8 @@
 #include <strings.h>
 
 #include "base/util/cleanup.h"
+#include "cluster/services/directory/directory_sync.h"
 #include "replication/read/read_team.h"
-
-enum { LOSS_MEMBERSHIPS_FREE = 5 }; /* or a small directory would always need confirmation */
 
 struct loss_team {
     bool has_group, is_counted;
@@ -78,10 +77,10 @@ bool ldap_loss_is_large(const struct ldap_loss *loss, const struct ldap_fetch *f
     const Admin__LdapDirectory *d = fetch->source->directory;
     const uint32_t percent = d->max_disable_percent;
     const bool is_narrowed = d->group_filter[0] || d->group_search_base[0];
-    return (loss->lost_groups * 100 > loss->groups * percent &&
-            (loss->lost_groups > 1 || (is_narrowed && fetch->group_count == 0))) ||
-           (loss->lost_memberships * 100 > loss->memberships * percent &&
-            loss->lost_memberships > LOSS_MEMBERSHIPS_FREE);
+    return directory_sync_is_large_loss(DIRECTORY_SYNC_GROUPS, loss->lost_groups, loss->groups,
+                                        percent, is_narrowed && fetch->group_count == 0) ||
+           directory_sync_is_large_loss(DIRECTORY_SYNC_MEMBERSHIPS, loss->lost_memberships,
+                                        loss->memberships, percent, false);
 }
 
 void ldap_loss_describe(const struct ldap_loss *loss, struct strbuf *out)

@@ -6,11 +6,10 @@
 #include "base/util/cleanup.h"
 #include "cluster/services/directory/directory_address.h"
 #include "cluster/services/directory/directory_domain.h"
+#include "cluster/services/directory/directory_sync.h"
 #include "cluster/services/ldap/ldap_audit.h"
 #include "cluster/services/ldap/ldap_values.h"
 #include "proto/auth/address.h"
-
-enum { RENAMING_TAG_DIGITS = 8 }; /* of the user's uuid */
 
 /* A user whose address or ID is to change. */
 struct ldap_rename_change {
@@ -109,18 +108,6 @@ static bool change_may_be_relinked(const struct ldap_sync *s, const Admin__EndUs
             strcmp(user->last_name, rival->values[LDAP_SCHEMA_LAST_NAME]) == 0);
 }
 
-/* The user's address with a word and a part of the uuid, which nobody else has. */
-static const char *change_spare_address(const Admin__EndUser *user, const char *word,
-                                        struct arena *arena)
-{
-    CLEANUP(strbuf_done) struct strbuf text = {0};
-    const struct span address = span_text(user->address);
-
-    strbuf_printf(&text, "%.*s.%s-%.*s@%.*s", SPAN_ARG(directory_user_local_part(address)),
-                  word, RENAMING_TAG_DIGITS, user->uuid, SPAN_ARG(address_domain_of(address)));
-    return arena_text(arena, strbuf_span(&text));
-}
-
 bool ldap_rename_note_user(struct ldap_sync *s, const Admin__EndUser *user,
                            const struct ldap_fetch_user *entry)
 {
@@ -135,7 +122,7 @@ bool ldap_rename_note_user(struct ldap_sync *s, const Admin__EndUser *user,
     if (entry)
         address = change_new_address(s, user, entry);
     else if (rival && !change_may_be_relinked(s, user, rival))
-        address = change_spare_address(user, "left", &s->run->scratch);
+        address = directory_sync_spare_address(user, "left", &s->run->scratch);
     if (!address || (strcmp(address, user->address) == 0 &&
                      (!entry || !rivals[0] ||
                       strcasecmp(user->name, entry->values[LDAP_SCHEMA_USER_ID]) == 0)))
@@ -153,21 +140,14 @@ bool ldap_rename_note_user(struct ldap_sync *s, const Admin__EndUser *user,
 
 /* ---- Applying --------------------------------------------------------------------------- */
 
-/* Gives the user a spare address, and takes away all names that spell the former one. */
-static void change_set_aside(struct ldap_sync *s, const Admin__EndUser *former,
-                             Admin__EndUser *user, const char *address)
+static bool change_is_wanted(const char *name, void *arg)
 {
-    struct arena *arena = &s->run->scratch;
+    return change_rival(arg, name, NULL) != NULL;
+}
 
-    user->address = arena_text(arena, span_text(address));
-    user->name = arena_text(arena, directory_user_local_part(span_text(address)));
-    for (size_t i = LDAP_SCHEMA_MAIL; i <= LDAP_SCHEMA_UPN; i++) {
-        const char *field = ldap_schema_field(i);
-        const char *name = directory_user_fold_address(
-            span_text(object_value_text(user, field, 0, NULL)), arena);
-        if (name && (strcmp(name, former->address) == 0 || change_rival(s, name, NULL)))
-            object_value_clear(user, field);
-    }
+static void change_set_aside(struct ldap_sync *s, Admin__EndUser *user, const char *address)
+{
+    directory_sync_set_aside(user, address, change_is_wanted, s, &s->run->scratch);
 }
 
 void ldap_rename_replace(struct ldap_sync *s, const Admin__EndUser *former)
@@ -175,7 +155,7 @@ void ldap_rename_replace(struct ldap_sync *s, const Admin__EndUser *former)
     struct arena *arena = &s->run->scratch;
     Admin__EndUser *user = object_value_clone(former, arena);
 
-    change_set_aside(s, former, user, change_spare_address(former, "replaced", arena));
+    change_set_aside(s, user, directory_sync_spare_address(former, "replaced", arena));
     user->ldap_id = user->uuid; /* frees the entry's ID */
     user->disabled = user->ldap_missing = true;
     Store__ObjectOp *op =
@@ -188,7 +168,7 @@ const char *ldap_rename_former_address(const Admin__EndUser *user, struct arena 
 {
     CLEANUP(strbuf_done) struct strbuf tag = {0}, address = {0};
 
-    strbuf_printf(&tag, ".left-%.*s@", RENAMING_TAG_DIGITS, user->uuid);
+    strbuf_printf(&tag, ".left-%.*s@", DIRECTORY_SYNC_TAG_DIGITS, user->uuid);
     const char *at = strstr(user->address, tag.data);
     if (!at)
         return NULL;
@@ -213,9 +193,8 @@ static void change_leaver(struct ldap_sync *s, const struct ldap_rename_change *
                    change->new_address);
     if (run->job->dry_run)
         return;
-    change_set_aside(s, former, user, change->new_address);
-    user->ldap_missing = user->ldap_missing || !user->disabled;
-    user->disabled = true;
+    change_set_aside(s, user, change->new_address);
+    directory_sync_set_active(user, false);
     Store__ObjectOp *op = ldap_audit_edit(s, item, NULL, former, user);
     if (op)
         op->rename->forward_s = 0;
@@ -296,8 +275,8 @@ static bool change_break_cycle(struct ldap_sync *s)
             continue;
         Admin__EndUser *user = object_value_clone(former, &run->scratch);
         c->is_parked = true;
-        c->address = change_spare_address(former, "renaming", &s->arena);
-        change_set_aside(s, former, user, c->address);
+        c->address = directory_sync_spare_address(former, "renaming", &s->arena);
+        change_set_aside(s, user, c->address);
         (void)ldap_audit_edit(s, (struct job_item){0, c->entry->dn, NULL}, c->entry, former,
                               user);
         return true;

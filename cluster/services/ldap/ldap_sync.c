@@ -6,6 +6,7 @@
 #include "base/util/container_of.h"
 #include "base/util/mem.h"
 #include "cluster/services/core/services_context.h"
+#include "cluster/services/directory/directory_sync.h"
 #include "cluster/services/ldap/ldap_contacts.h"
 #include "cluster/services/ldap/ldap_groups.h"
 #include "cluster/services/ldap/ldap_links.h"
@@ -202,15 +203,14 @@ static bool sync_begin_count(struct ldap_sync *s)
            sync_fail(s, "the store cannot be read");
 }
 
-/* Enforces max_disable_percent. Disabling a single user is allowed above the limit, or a small
- * directory would always need confirmation. */
+/* Enforces max_disable_percent. */
 static bool sync_check_share(struct ldap_sync *s)
 {
     struct job_run *run = s->run;
     const uint32_t percent = s->source.directory->max_disable_percent;
     CLEANUP(strbuf_done) struct strbuf loss = {0};
-    if (s->missing_count * 100 > s->active_count * percent &&
-        (s->missing_count > 1 || s->fetch.user_count == 0 || percent == 0))
+    if (directory_sync_is_large_loss(DIRECTORY_SYNC_USERS, s->missing_count, s->active_count,
+                                     percent, s->fetch.user_count == 0))
         strbuf_printf(&loss, "%zu of %zu users would be disabled", s->missing_count,
                       s->active_count);
     if (ldap_loss_is_large(&s->loss, &s->fetch)) {

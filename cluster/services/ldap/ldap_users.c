@@ -5,6 +5,7 @@
 
 #include "base/util/err.h"
 #include "cluster/services/directory/directory_address.h"
+#include "cluster/services/directory/directory_sync.h"
 #include "cluster/services/directory/directory_user.h"
 #include "cluster/services/ldap/ldap_audit.h"
 #include "cluster/services/ldap/ldap_groups.h"
@@ -14,7 +15,6 @@
 #include "cluster/services/ldap/ldap_values.h"
 #include "cluster/services/object/object_edit.h"
 #include "proto/rpc/object/object_rules.h"
-#include "replication/read/read_peer.h"
 #include "replication/read/read_removal.h"
 
 static bool ldap_users_is_ours(const struct ldap_sync *s, const Admin__EndUser *user)
@@ -58,7 +58,8 @@ static bool ldap_users_visit(struct ldap_users_scan *scan, const Admin__EndUser 
         hashmap_find(&s->fetch.users_by_id, span_text(user->ldap_id));
     const bool is_known = ldap_users_is_ours(s, user) && (entry || !s->fetch.is_incomplete);
     const bool is_renamed =
-        (is_known || (user->ldap_missing && !entry)) && ldap_rename_note_user(s, user, entry);
+        (is_known || (user->ldap_missing && !user->scim_source[0] && !entry)) &&
+        ldap_rename_note_user(s, user, entry);
     const struct ldap_fetch_user *successor =
         ldap_users_is_missing(s, user)
             ? hashmap_find(&s->by_user_id,
@@ -123,7 +124,7 @@ bool ldap_users_disable(struct ldap_sync *s)
         if (directory)
             user->ldap_directory = UNCONST(directory);
         else
-            user->disabled = user->ldap_missing = true;
+            directory_sync_set_active(user, false);
         user->ldap_expired = !directory && ldap_users_is_expired(s, user);
         uint32_t *counter =
             directory || former->disabled ? &run->job->updated : &run->job->disabled;
@@ -175,8 +176,7 @@ static bool ldap_users_has_left_directory(const struct ldap_sync *s, const Admin
     return user->ldap_missing || (query && !query->found && !query->is_unsure);
 }
 
-/* Reports an entry whose account is in its grace period. A new account would take the names,
- * and so keep the removal from being undone. */
+/* Reports an entry whose account is in its grace period. */
 static bool ldap_users_is_removed(struct ldap_sync *s, const struct ldap_fetch_user *entry)
 {
     READ_EACH (read_removal_list, it, s->run->view, s->removed_id, false, NULL) {
@@ -189,11 +189,8 @@ static bool ldap_users_is_removed(struct ldap_sync *s, const struct ldap_fetch_u
     }
     const char *address = hashmap_find(&s->removed, span_text(entry->id));
     if (address)
-        job_run_report(
-            s->run, (struct job_item){0, entry->dn, NULL}, "warning",
-            "skipped: the user %s was removed. `deleted restore` brings that account "
-            "back; after `deleted erase`, a sync creates a new one",
-            address);
+        job_run_report(s->run, (struct job_item){0, entry->dn, NULL}, "warning",
+                       "skipped: " DIRECTORY_SYNC_REMOVED_FORMAT, address);
     return address != NULL;
 }
 
@@ -244,16 +241,6 @@ static bool ldap_users_match(struct ldap_sync *s, const struct ldap_fetch_user *
     return false;
 }
 
-/* Whether a peer cluster is home to a new user, for example after `user move`. */
-static bool ldap_users_is_at_peer(struct ldap_sync *s, const Admin__EndUser *user)
-{
-    struct job_run *run = s->run;
-    const char *address = directory_address_derive(run->view, user, s->renames.uses_uri,
-                                                   s->domain, &run->scratch);
-
-    return address && read_peer_home(run->view, span_text(address));
-}
-
 static Admin__EndUser *ldap_users_merge(struct ldap_sync *s,
                                         const struct ldap_fetch_user *entry,
                                         const Admin__EndUser *former)
@@ -264,12 +251,12 @@ static Admin__EndUser *ldap_users_merge(struct ldap_sync *s,
     ldap_values_fill(s, entry, former, user);
     user->ldap_directory = s->source.directory->name;
     user->ldap_id = UNCONST(entry->id);
-    if (user->ldap_missing)
-        user->disabled = user->ldap_missing = user->ldap_expired = false;
-    if (!former && ldap_users_is_at_peer(s, user))
-        user->home_cluster = false;
-    else if (!former)
-        user->feature_group_template = s->source.directory->feature_group_template;
+    directory_sync_set_active(user, true);
+    if (!former)
+        directory_sync_place(
+            s->run->view, user,
+            directory_address_derive(s->run->view, user, s->renames.uses_uri, s->domain, arena),
+            s->source.directory->feature_group_template);
     return user;
 }
 

@@ -80,7 +80,8 @@ enum login_reason login_reason_of_entry(const Admin__EndUser *user)
     if (user->disabled && user->ldap_missing && user->ldap_expired)
         return LOGIN_REASON_LDAP_EXPIRED;
     if (user->disabled)
-        return user->ldap_missing ? LOGIN_REASON_LDAP_MISSING : LOGIN_REASON_DISABLED;
+        return user->ldap_missing && !user->scim_source[0] ? LOGIN_REASON_LDAP_MISSING
+                                                           : LOGIN_REASON_DISABLED;
     if (!user->home_cluster)
         return LOGIN_REASON_NOT_HOME;
     return user->im_enabled ? LOGIN_REASON_NONE : LOGIN_REASON_IM_DISABLED;

@@ -27,7 +27,7 @@ struct object_edit {
     const struct password_hash *password; /* a new password, hashed; or NULL */
     enum rpc_role role;                   /* of the administrator */
     const struct node_config *node;       /* for a change through the API; else NULL */
-    bool is_sync;                         /* an LDAP sync makes the change */
+    bool is_sync;                         /* an LDAP sync or SCIM makes the change */
     bool is_undo; /* the fields are former values, so a rename changes no others */
 
     /* Results. */

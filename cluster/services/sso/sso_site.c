@@ -7,6 +7,7 @@
 #include "base/util/err.h"
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/config/public_url.h"
+#include "cluster/services/directory/directory_sync.h"
 #include "cluster/services/directory/directory_user.h"
 #include "cluster/services/directory/topology.h"
 #include "cluster/services/ldap/ldap_auth.h"
@@ -162,6 +163,8 @@ bool sso_site_allows_admin_password(const struct statedb_view *view, struct span
 {
     CLEANUP(arena_done) struct arena arena = {0};
     const Admin__SingleSignOn *sso = sso_site_settings(view, &arena);
+    if (directory_sync_has_password(view, address))
+        return false;
     return !sso->provider[0] || !sso->console ||
            (sso->recovery_login && sso_site_is_recovery_user(view, address));
 }
@@ -172,5 +175,6 @@ bool sso_site_is_recovery_user(const struct statedb_view *view, struct span addr
     Admin__EndUser *user = NULL;
     return directory_user_role(view, address) == RPC_ROLE_ADMIN &&
            directory_user_by_address(view, address, &arena, &user) == 1 &&
+           !user->scim_password &&
            !(user->ldap_directory[0] && ldap_auth_is_enabled(view, user->ldap_directory));
 }

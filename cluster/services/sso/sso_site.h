@@ -90,5 +90,6 @@ static inline bool sso_site_lacks_email_rule(const Admin__IdentityProvider *prov
 }
 
 /* Whether the user's role holds after a login that was not by single sign-on. While the console
- * uses single sign-on, such a login would bypass the provider's policy. */
+ * uses single sign-on, such a login would bypass the provider's policy. It never holds if SCIM
+ * has set the user's password. */
 bool sso_site_allows_admin_password(const struct statedb_view *view, struct span address);

@@ -7,6 +7,7 @@
 #include "base/util/hashmap.h"
 #include "base/util/mem.h"
 #include "cluster/services/config/cluster_settings.h"
+#include "cluster/services/directory/directory_sync.h"
 #include "cluster/services/directory/directory_user.h"
 #include "cluster/services/edge/edge_policy.h"
 #include "node/auth/auth_service.h"
@@ -15,6 +16,7 @@
 #include "node/web/uds/uds_remote.h"
 #include "node/web/uds/uds_search.h"
 #include "node/web/uds/uds_user.h"
+#include "proto/auth/jwt/jwt_token.h"
 
 enum {
     UDS_LOOKUPS_PER_SECOND = 10, /* per IP address, without a login */
@@ -96,7 +98,10 @@ static void uds_authenticated(const struct auth_result *result, void *arg)
     }
     call->login = arena_text(call->arena, span_text(result->user));
     call->caller = span_text(call->login);
-    if (call->needs_role && directory_user_role(call->view, call->caller) == RPC_ROLE_UNSET)
+    const bool is_sso = result->claims && span_text(result->claims->provider).size > 0;
+    if (call->needs_role &&
+        (directory_user_role(call->view, call->caller) == RPC_ROLE_UNSET ||
+         (!is_sso && directory_sync_has_password(call->view, call->caller))))
         uds_call_fail(call, 403, "only administrators may search (search.allowed)");
     else
         call->run(call);

@@ -9,6 +9,7 @@
 #include "base/util/mem.h"
 #include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/directory/directory_index.h"
+#include "cluster/services/directory/directory_sync.h"
 #include "cluster/services/directory/directory_user.h"
 #include "node/im/core/im.h"
 #include "node/im/core/im_worker.h"
@@ -167,7 +168,9 @@ static bool search_is_allowed(const struct xmpp_iq *iq, const struct cluster_set
         return true;
     case CLUSTER_SETTINGS_SEARCH_ADMINS:
         return iq->xmpp && !iq->xmpp->login.device_password &&
-               directory_user_role(xmpp_iq_view(iq), iq->requester) != RPC_ROLE_UNSET;
+               directory_user_role(xmpp_iq_view(iq), iq->requester) != RPC_ROLE_UNSET &&
+               (iq->xmpp->is_sso ||
+                !directory_sync_has_password(xmpp_iq_view(iq), iq->requester));
     default:
         return false;
     }

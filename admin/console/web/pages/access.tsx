@@ -106,7 +106,7 @@ export function Access() {
         service="ApiTokenService"
         title={t("API tokens")}
         command="apitoken list"
-        roles={["sender", "presence", ...ROLES]}
+        roles={["sender", "presence", "scim", ...ROLES]}
         days={90}
         empty={t("There is none. Add a token for each script or monitoring system.")}
       />

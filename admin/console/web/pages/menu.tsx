@@ -107,7 +107,7 @@ function fullMenu(cluster: string): Group[] {
           page("user", "", UserPage),
           page("logins", t("Logins"), Logins, "LoginService_List"),
           on("central", page("sessions", t("Sessions"), Sessions)),
-          objects("domain", "template"),
+          objects("domain", "template", "scim"),
           page("deleted", t("Recently removed"), Deleted),
         ),
         entry(

@@ -36,6 +36,7 @@ const PAGES = new Map(
     passwords: ["settings"],
     auth: ["settings"],
     ldap: ["ldap"],
+    scim: ["objects/scim"],
     sso: ["sso"],
     telephony: ["objects/telephony"],
     phone: ["objects/gateway", "objects/trunk"],

@@ -1,0 +1,146 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/services/directory/directory_sync.h"
+
+#include <strings.h>
+
+#include "base/util/cleanup.h"
+#include "base/util/utf8.h"
+#include "proto/auth/address.h"
+#include "replication/apply/user/apply_team.h"
+#include "replication/read/read_account.h"
+#include "replication/read/read_peer.h"
+
+enum { SYNC_MEMBERSHIPS_FREE = 5 };
+
+void directory_sync_place(const struct statedb_view *view, Admin__EndUser *user,
+                          const char *address, char *feature_group_template)
+{
+    if (address && read_peer_home(view, span_text(address)))
+        user->home_cluster = false;
+    else
+        user->feature_group_template = feature_group_template;
+}
+
+void directory_sync_set_active(Admin__EndUser *user, bool is_active)
+{
+    if (is_active && user->ldap_missing)
+        user->disabled = user->ldap_missing = user->ldap_expired = false;
+    else if (!is_active && !user->disabled)
+        user->disabled = user->ldap_missing = true;
+}
+
+bool directory_sync_has_password(const struct statedb_view *view, struct span address)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    Admin__EndUser *user = NULL;
+    const int rc = directory_user_by_address(view, address, &arena, &user);
+
+    return rc < 0 || (rc == 1 && user->scim_password);
+}
+
+/* ---- Taking over a local user ----------------------------------------------------------- */
+
+static void sync_compare(struct strbuf *doubts, const char *label, const char *stored,
+                         const char *value)
+{
+    if (stored[0] && value[0] && strcasecmp(stored, value) != 0)
+        strbuf_printf(doubts, ", the %s %.60s instead of %.60s", label, stored, value);
+}
+
+/* `card` has the names of an account without a directory entry, and may be NULL. */
+static void sync_compare_names(struct strbuf *doubts, struct directory_sync_person person,
+                               const Admin__EndUser *user, const Store__Person *card)
+{
+    static const Store__Person nobody = STORE__PERSON__INIT;
+    CLEANUP(strbuf_done) struct strbuf full = {0};
+
+    card = card ? card : &nobody;
+    const char *first = user->first_name[0] ? user->first_name : card->given;
+    const char *last = user->last_name[0] ? user->last_name : card->family;
+    const char *display = user->display_name[0] ? user->display_name : card->name;
+    sync_compare(doubts, "first name", first, person.first_name);
+    sync_compare(doubts, "last name", last, person.last_name);
+    sync_compare(doubts, "mail address", user->mail[0] ? user->mail : card->email, person.mail);
+    if (last[0] || strcasecmp(display, person.display_name) == 0)
+        return;
+    strbuf_printf(&full, "%s%s%s", person.first_name, person.first_name[0] ? " " : "",
+                  person.last_name);
+    sync_compare(doubts, "name", display, full.size ? full.data : person.display_name);
+}
+
+bool directory_sync_find_doubts(const struct statedb_view *view, const Admin__EndUser *user,
+                                struct directory_sync_person person, struct strbuf *doubts)
+{
+    READ_OWNED Store__UserRow *account = NULL;
+    Store__ArchivePolicy policy;
+
+    if (read_account_policy(view, span_text(user->address), &policy) < 0 ||
+        read_user(view, span_text(user->address), &account) != 1)
+        return false;
+    if (account->role[0])
+        strbuf_printf(doubts, ", the role %s", account->role);
+    if (policy.kind == STORE__ARCHIVE_POLICY__KIND__HOLD)
+        strbuf_add_text(doubts, ", a hold");
+    sync_compare_names(doubts, person, user, account->person);
+    return true;
+}
+
+/* ---- Reused names ----------------------------------------------------------------------- */
+
+const char *directory_sync_spare_address(const Admin__EndUser *user, const char *word,
+                                         struct arena *arena)
+{
+    CLEANUP(strbuf_done) struct strbuf text = {0};
+    const struct span address = span_text(user->address);
+
+    strbuf_printf(&text, "%.*s.%s-%.*s@%.*s", SPAN_ARG(directory_user_local_part(address)),
+                  word, DIRECTORY_SYNC_TAG_DIGITS, user->uuid,
+                  SPAN_ARG(address_domain_of(address)));
+    return arena_text(arena, strbuf_span(&text));
+}
+
+void directory_sync_set_aside(Admin__EndUser *user, const char *address,
+                              bool (*is_wanted)(const char *name, void *arg), void *arg,
+                              struct arena *arena)
+{
+    static const char *const fields[] = {"mail", "directory_uri", "user_principal_name"};
+    const char *former = user->address;
+
+    user->address = arena_text(arena, span_text(address));
+    user->name = arena_text(arena, directory_user_local_part(span_text(address)));
+    for (size_t i = 0; i < COUNT_OF(fields); i++) {
+        const char *name = directory_user_fold_address(
+            span_text(object_value_text(user, fields[i], 0, NULL)), arena);
+        if (name && (strcmp(name, former) == 0 || is_wanted(name, arg)))
+            object_value_clear(user, fields[i]);
+    }
+}
+
+bool directory_sync_is_named_after(const char *team, const char *group)
+{
+    const size_t size = strlen(group);
+    return strncmp(team, group, size) == 0 &&
+           (!team[size] || strncmp(team + size, " (", 2) == 0);
+}
+
+const char *directory_sync_spare_team(const char *group, const char *tag, struct arena *arena)
+{
+    CLEANUP(strbuf_done) struct strbuf name = {0};
+
+    strbuf_printf(
+        &name, "%.*s (%.8s)",
+        SPAN_ARG(utf8_cut(span_text(group), APPLY_TEAM_NAME_MAX - sizeof(" (12345678)"))), tag);
+    return arena_text(arena, strbuf_span(&name));
+}
+
+/* ---- The brake -------------------------------------------------------------------------- */
+
+bool directory_sync_is_large_loss(enum directory_sync_subject subject, size_t lost,
+                                  size_t total, uint32_t percent, bool is_empty)
+{
+    if (lost * 100 <= total * percent)
+        return false;
+    if (subject == DIRECTORY_SYNC_MEMBERSHIPS)
+        return lost > SYNC_MEMBERSHIPS_FREE;
+    return lost > 1 || is_empty || (subject == DIRECTORY_SYNC_USERS && percent == 0);
+}

@@ -1,0 +1,73 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The rules for users and teams that another system provisions. The LDAP sync and SCIM share
+ * them (docs/reference/ldap-sync.md). Threads: any. */
+#pragma once
+
+#include "cluster/services/directory/directory_user.h"
+
+/* ---- Joining and leaving ---------------------------------------------------------------- */
+
+/* Gives a new user the template. If a peer cluster is home to the address, for example after
+ * `user move`, the user gets no IM here instead. */
+void directory_sync_place(const struct statedb_view *view, Admin__EndUser *user,
+                          const char *address, char *feature_group_template);
+
+/* Disables the user, or enables one whom this has disabled. What an administrator has disabled
+ * stays disabled. */
+void directory_sync_set_active(Admin__EndUser *user, bool is_active);
+
+/* Why no account is made for a user whose account is in its grace period. A new account would
+ * take the names, and so keep the removal from being undone. %s is the address. */
+#define DIRECTORY_SYNC_REMOVED_FORMAT                                                          \
+    "the user %s was removed. `deleted restore` brings that account back; after `deleted "     \
+    "erase`, a sync creates a new one"
+
+/* Whether SCIM has set a password of the user, or the entry cannot be read. No password opens
+ * the role of such a user, because whoever knew that one could change it. */
+bool directory_sync_has_password(const struct statedb_view *view, struct span address);
+
+/* ---- Taking over a local user ----------------------------------------------------------- */
+
+struct directory_sync_person {
+    const char *first_name, *last_name, *display_name, *mail;
+};
+
+/* Appends ", the role admin" and so on for each reason why taking over the user needs an order:
+ * a role, a hold, or another name or mail address. False if the store cannot be read. */
+bool directory_sync_find_doubts(const struct statedb_view *view, const Admin__EndUser *user,
+                                struct directory_sync_person person, struct strbuf *doubts);
+
+/* ---- Reused names ----------------------------------------------------------------------- */
+
+enum { DIRECTORY_SYNC_TAG_DIGITS = 8 };
+
+/* The user's address with a word and a part of the uuid, which nobody else has. */
+const char *directory_sync_spare_address(const Admin__EndUser *user, const char *word,
+                                         struct arena *arena);
+
+/* Gives the user a spare address. Takes away each other name that spells the former address, or
+ * that somebody else wants. is_wanted() gets a name in the form of a prepared address. */
+void directory_sync_set_aside(Admin__EndUser *user, const char *address,
+                              bool (*is_wanted)(const char *name, void *arg), void *arg,
+                              struct arena *arena);
+
+/* Whether a team has a group's name, perhaps with an addition in parentheses. Only such a team
+ * follows a rename of the group. */
+bool directory_sync_is_named_after(const char *team, const char *group);
+
+/* A group's name with the start of a random tag, for a team whose plain name is taken. */
+const char *directory_sync_spare_team(const char *group, const char *tag, struct arena *arena);
+
+/* ---- The brake -------------------------------------------------------------------------- */
+
+enum directory_sync_subject {
+    DIRECTORY_SYNC_USERS,
+    DIRECTORY_SYNC_GROUPS,
+    DIRECTORY_SYNC_MEMBERSHIPS,
+    DIRECTORY_SYNC_SUBJECTS
+};
+
+/* Whether a loss is above the percentage, and so needs confirmation. A small loss never is, or
+ * a small directory would always need that. is_empty: the other system has nothing left. */
+bool directory_sync_is_large_loss(enum directory_sync_subject subject, size_t lost,
+                                  size_t total, uint32_t percent, bool is_empty);

@@ -1,0 +1,195 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/services/scim/scim_team.h"
+
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "cluster/services/core/services_propose.h"
+#include "cluster/services/directory/directory_sync.h"
+#include "replication/raft/command.h"
+#include "replication/read/read_team.h"
+
+enum { TEAM_STEP_USERS = 1000, TEAM_SETBACKS_MAX = 3 };
+
+/* ---- Reading ---------------------------------------------------------------------------- */
+
+static char *team_directory(struct scim_request *r)
+{
+    CLEANUP(strbuf_done) struct strbuf name = {0};
+
+    strbuf_printf(&name, KINDS_SCIM_LINK "%s", r->source->name);
+    return arena_text(&r->arena, strbuf_span(&name));
+}
+
+/* Fills in the team and returns true if its row has a link to the group. */
+static bool team_describe(struct scim_request *r, const char *id, struct span name,
+                          const Store__TeamRow *row, struct scim_team *ret_team)
+{
+    for (size_t i = 0; i < row->n_links; i++) {
+        if (strcmp(row->links[i]->ldap_id, id) != 0)
+            continue;
+        ret_team->name = arena_text(&r->arena, name);
+        ret_team->group_name = arena_text(&r->arena, span_text(row->links[i]->cn));
+        ret_team->user_count = row->user_count;
+        ret_team->has_role = row->role[0];
+        ret_team->is_plain =
+            row->n_links == 1 && !row->role[0] && !row->archive && !row->contact_group;
+        READ_EACH (read_team_rooms, it, r->view, ret_team->name, NULL)
+            ret_team->is_plain = false;
+        return true;
+    }
+    return false;
+}
+
+struct scim_team scim_team_find(struct scim_request *r, const Admin__ScimGroup *group)
+{
+    READ_OWNED Store__TeamRow *row = NULL;
+    struct scim_team team = {0};
+    int rc = read_team(r->view, group->team, &row);
+
+    if (rc == 1 && team_describe(r, group->name, span_text(group->team), row, &team))
+        return team;
+    if (group->version != 0) /* a new group has no team yet */
+        READ_EACH (read_team_list, it, r->view, SPAN_NONE, &rc)
+            if (team_describe(r, group->name, it.name, it.row, &team))
+                break;
+    if (rc < 0)
+        (void)scim_request_fail_store(r, rc);
+    if (row && team.name && strcmp(row->merged_into, team.name) == 0)
+        team.renamed = group->team;
+    return team;
+}
+
+static bool team_exists(struct scim_request *r, const char *name)
+{
+    READ_OWNED Store__TeamRow *row = NULL;
+    return read_team(r->view, name, &row) != 0;
+}
+
+char *scim_team_free_name(struct scim_request *r, const char *group_name, const char *id)
+{
+    return UNCONST(team_exists(r, group_name)
+                       ? directory_sync_spare_team(group_name, id, &r->arena)
+                       : group_name);
+}
+
+bool scim_team_may_change(struct scim_request *r, const struct scim_team *team)
+{
+    bool is_allowed = !team->has_role;
+
+    for (size_t i = 0; !is_allowed && i < r->source->n_role_teams; i++)
+        is_allowed = strcmp(r->source->role_teams[i], team->name) == 0;
+    return is_allowed ||
+           scim_error_set(&r->error, 403, NULL,
+                          "the team %.256s has a role; an administrator allows changes with: "
+                          "presencectl scim update %s --role-team",
+                          team->name, r->source->name);
+}
+
+size_t scim_team_count_memberships(struct scim_request *r)
+{
+    const char *directory = team_directory(r);
+    size_t count = 0;
+
+    READ_EACH (read_team_list, it, r->view, SPAN_NONE, NULL)
+        for (size_t i = 0; i < it.row->n_links; i++)
+            if (strcmp(it.row->links[i]->directory, directory) == 0)
+                count += it.row->user_count;
+    return count;
+}
+
+/* ---- Changing --------------------------------------------------------------------------- */
+
+static Store__TeamLink *team_new_link(const struct scim_team_plan *plan)
+{
+    struct scim_request *r = plan->request;
+    Store__TeamLink *link = object_value_new(&store__team_link__descriptor, &r->arena);
+
+    link->directory = team_directory(r);
+    link->ldap_id = plan->group->name;
+    if (plan->group_name)
+        link->cn = UNCONST(plan->group_name);
+    return link;
+}
+
+/* A team with a role keeps its name, by which the source is allowed to change it. */
+static bool team_follows_rename(const struct scim_team_plan *plan, const struct scim_team *team)
+{
+    return !team->has_role && directory_sync_is_named_after(team->name, team->group_name) &&
+           !team_exists(plan->request, plan->group_name);
+}
+
+/* Fills in plan->step, and returns false if nothing is left to do. */
+static bool team_plan_step(struct scim_team_plan *plan, const struct scim_team *team)
+{
+    Store__TeamChange *step = &plan->step;
+
+    store__team_change__init(step);
+    step->team = team->name;
+    if (!team->name) {
+        if (!plan->group_name)
+            return false;
+        step->team = scim_team_free_name(plan->request, plan->group_name, plan->group->name);
+        step->link = team_new_link(plan);
+        step->is_new = true;
+    } else if (team->renamed) {
+        step->team = team->renamed;
+        step->merged_into = team->name;
+    } else if (!plan->group_name && team->is_plain && team->user_count == plan->leaving_count) {
+        step->is_removed = true; /* with its members, so that it can be restored */
+    } else if (plan->joining_count + plan->leaving_count > 0) {
+        step->joining = plan->joining;
+        step->leaving = plan->leaving;
+        step->n_leaving = MIN(plan->leaving_count, TEAM_STEP_USERS);
+        step->n_joining = MIN(plan->joining_count, TEAM_STEP_USERS - step->n_leaving);
+    } else if (!plan->group_name) {
+        step->unlink = team_new_link(plan);
+    } else if (strcmp(team->group_name, plan->group_name) == 0) {
+        return false;
+    } else if (team_follows_rename(plan, team)) {
+        step->merged_into = UNCONST(plan->group_name);
+        step->is_new = true;
+    } else {
+        step->link = team_new_link(plan);
+    }
+    return true;
+}
+
+static void team_stepped(int rc, const Store__Result *result, void *arg)
+{
+    struct scim_team_plan *plan = arg;
+    struct scim_request *r = plan->request;
+    Store__TeamChange *step = &plan->step;
+
+    if (rc == 0 && result->outcome == STORE__RESULT__OUTCOME__DONE) {
+        if (result->has_more) {
+            services_propose_for(r->services, STORE_COMMAND(TEAM_CHANGE, team_change, step),
+                                 team_stepped, plan);
+            return;
+        }
+        plan->joining += step->n_joining;
+        plan->joining_count -= step->n_joining;
+        plan->leaving += step->n_leaving;
+        plan->leaving_count -= step->n_leaving;
+    } else if (rc < 0) {
+        (void)scim_request_fail_store(r, rc);
+    } else if (++plan->setbacks > TEAM_SETBACKS_MAX) {
+        (void)scim_error_set(&r->error, 503, NULL,
+                             "the team or one of its users has changed; repeat the request");
+    }
+    scim_team_run(r, plan);
+}
+
+void scim_team_run(struct scim_request *r, struct scim_team_plan *plan)
+{
+    const struct scim_team team = scim_team_find(r, plan->group);
+
+    plan->request = r;
+    const bool has_step = team_plan_step(plan, &team);
+    if (r->error.status || (has_step && !scim_team_may_change(r, &team)))
+        scim_request_end(r, 0);
+    else if (has_step)
+        services_propose_for(r->services, STORE_COMMAND(TEAM_CHANGE, team_change, &plan->step),
+                             team_stepped, plan);
+    else
+        plan->done(r, team.name);
+}

@@ -1,0 +1,15 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The kinds for provisioning by SCIM (scim.proto). */
+#pragma once
+
+#include "presenced/admin/v1/scim.pb-c.h"
+#include "proto/rpc/object/object_kind.h"
+
+#define KINDS_SCIM_PATH "/scim/v2"
+/* In a team's link to a SCIM group, this and the source's name take the directory's place. */
+#define KINDS_SCIM_LINK "scim:"
+
+OBJECT_KIND_DECLARE(kinds_scim_source, Admin__ScimSource);
+OBJECT_KIND_DECLARE(kinds_scim_group, Admin__ScimGroup);
+OBJECT_KIND_DECLARE(kinds_scim_loss, Admin__ScimLoss);
+extern const struct object_kind_table kinds_scim_table;

@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* SCIM's PATCH (RFC 7644, 3.5.2), applied to a resource in the form of scim_value.h.
+ *
+ * These forms of Entra ID and Okta are accepted too:
+ * - `op` in any case.
+ * - Paths as the names in a value. Unknown and read-only ones are ignored there.
+ * - `remove` with the values to remove.
+ * - A path such as `emails[type eq "work"].value` that matches nothing. It adds a value.
+ *
+ * Pure. */
+#pragma once
+
+#include "proto/scim/scim_filter.h"
+
+enum {
+    SCIM_PATCH_OPS_MAX = 1000, /* each attribute in a value counts */
+    SCIM_PATCH_COMPARISONS_MAX = 2000000,
+};
+
+struct scim_patch_op;
+
+/* Initialize to zero. */
+struct scim_patch {
+    const struct scim_schema *schema;
+    struct scim_patch_op *first, *last;
+    size_t count;
+    struct arena arena;
+};
+
+void scim_patch_done(struct scim_patch *patch);
+
+/* Reads a PatchOp message. */
+bool scim_patch_parse(struct scim_patch *patch, const struct scim_schema *schema,
+                      const json_t *message, struct scim_error *error);
+
+/* The changed resource as a new reference, or NULL after an error. */
+json_t *scim_patch_apply(const struct scim_patch *patch, const json_t *resource,
+                         struct scim_error *error);
+
+/* Adds each "value" that the patch names in a multi-valued attribute to `names`, as a key.
+ * False if the patch may also change values that it does not name. */
+bool scim_patch_names_values(const struct scim_patch *patch, const char *attribute,
+                             json_t *names);
