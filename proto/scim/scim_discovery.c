@@ -52,6 +52,15 @@ static json_t *discovery_type(const struct scim_discovery *server,
                             "ResourceType");
 }
 
+static const char *discovery_value_type(const struct scim_schema_attribute *a)
+{
+    if (a->parts)
+        return "complex";
+    if (a->flags & SCIM_SCHEMA_BOOLEAN)
+        return "boolean";
+    return a->flags & SCIM_SCHEMA_USER_URL ? "reference" : "string";
+}
+
 /* NOLINTNEXTLINE(misc-no-recursion): the schema has SCIM_SCHEMA_DEPTH_MAX levels */
 static json_t *discovery_attributes(const struct scim_discovery *server,
                                     const struct scim_schema_attribute *a)
@@ -61,24 +70,21 @@ static json_t *discovery_attributes(const struct scim_discovery *server,
     for (; a->name; a++) {
         const bool is_secret = a->flags & SCIM_SCHEMA_WRITE_ONLY;
         const bool is_url = a->flags & SCIM_SCHEMA_USER_URL;
-        const char *type = a->parts                         ? "complex"
-                           : a->flags & SCIM_SCHEMA_BOOLEAN ? "boolean"
-                           : is_url                         ? "reference"
-                                                            : "string";
         if ((a->flags & SCIM_SCHEMA_COMMON) || (is_secret && !server->has_passwords))
             continue;
         (void)json_array_append_new(
-            list, json_pack("{s:s,s:s,s:b,s:b,s:b,s:s,s:s,s:s,s:o*,s:o*,s:o*}", "name", a->name,
-                            "type", type, "multiValued", a->flags & SCIM_SCHEMA_MULTI,
-                            "required", a->flags & SCIM_SCHEMA_REQUIRED, "caseExact",
-                            a->flags & SCIM_SCHEMA_EXACT, "mutability",
-                            is_secret ? "writeOnly" : "readWrite", "returned",
-                            is_secret ? "never" : "default", "uniqueness",
-                            a->flags & SCIM_SCHEMA_UNIQUE ? "server" : "none", "referenceTypes",
-                            is_url ? json_pack("[s]", "User") : NULL, "canonicalValues",
-                            a->flags & SCIM_SCHEMA_USER_TYPE ? json_pack("[s]", "User") : NULL,
-                            "subAttributes",
-                            a->parts ? discovery_attributes(server, a->parts) : NULL));
+            list,
+            json_pack("{s:s,s:s,s:b,s:b,s:b,s:s,s:s,s:s,s:o*,s:o*,s:o*}", "name", a->name,
+                      "type", discovery_value_type(a), "multiValued",
+                      a->flags & SCIM_SCHEMA_MULTI, "required", a->flags & SCIM_SCHEMA_REQUIRED,
+                      "caseExact", a->flags & SCIM_SCHEMA_EXACT, "mutability",
+                      is_secret ? "writeOnly" : "readWrite", "returned",
+                      is_secret ? "never" : "default", "uniqueness",
+                      a->flags & SCIM_SCHEMA_UNIQUE ? "server" : "none", "referenceTypes",
+                      is_url ? json_pack("[s]", "User") : NULL, "canonicalValues",
+                      a->flags & SCIM_SCHEMA_USER_TYPE ? json_pack("[s]", "User") : NULL,
+                      "subAttributes",
+                      a->parts ? discovery_attributes(server, a->parts) : NULL));
     }
     return list;
 }

@@ -48,7 +48,7 @@ class Scim:
             assert (document["status"], document.get("scimType")) == (str(status), scim_type), what
         return document
 
-    def add_user(self, name, **attributes):
+    def add_user(self, name, /, **attributes):
         body = {"schemas": [USER], "userName": name, **attributes}
         return self.call("POST", "Users", body, 201)["id"]
 
