@@ -96,7 +96,9 @@ struct history_report replicator_history_own(const struct replicator *r)
     const uint64_t known = MAX(consensus_commit(r->consensus), r->positions.committed);
     /* The only voter has synced each entry that its partner has. */
     const uint64_t commit = role == HISTORY_STANDBY ? last : MIN(known, last);
-    return (struct history_report){.stamp = (r->boot_id >> 1) + r->io.now_ms(r->io.arg),
+    const struct generation *members = generations_at(g, r->run.configuration_index);
+    return (struct history_report){.members_term = members ? members->term : 0,
+                                   .stamp = (r->boot_id >> 1) + r->io.now_ms(r->io.arg),
                                    .commit_index = commit,
                                    .commit_generation = generations_number_at(g, commit),
                                    .last_index = last,

@@ -45,13 +45,26 @@ static bool history_has_diverged(const struct generations *g, const struct histo
            (digest && theirs->last_digest && digest != theirs->last_digest);
 }
 
+/* Since its term as the only voter began, every entry of the pair has come from this node,
+ * which syncs it first. So a voter with another such entry knows a history that this node has
+ * lost, although it may have forgotten that the entry is committed. */
+static bool history_has_lost_vote(const struct generations *g, const struct history_report *own,
+                                  const struct history_report *theirs)
+{
+    const struct generation *at = generations_at(g, theirs->last_index);
+    return own->role == HISTORY_ONLY_VOTER && history_is_pair(own, theirs) &&
+           own->members_term && theirs->last_term >= own->members_term &&
+           !history_is_ahead(theirs, own) && at &&
+           (theirs->last_index > own->last_index || at->term != theirs->last_term);
+}
+
 enum history_verdict history_compare(const struct generations *g,
                                      const struct history_report *own,
                                      const struct history_report *theirs, uint32_t digest,
                                      bool is_marked)
 {
     const bool is_behind = history_is_ahead(theirs, own);
-    if (history_has_diverged(g, own, theirs, digest))
+    if (history_has_diverged(g, own, theirs, digest) || history_has_lost_vote(g, own, theirs))
         return HISTORY_DIVERGED;
     /* The only voter sends no entry before it is synced, so no log is ahead of its own. */
     const bool is_outdated =

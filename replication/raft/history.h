@@ -46,6 +46,7 @@ struct history_report {
     enum history_role role;
     uint64_t heard; /* the stamp of the report that the verdict is about */
     enum history_verdict verdict;
+    uint64_t members_term; /* not sent: of the last applied membership change; 0: not known */
 };
 
 /* What is known of one member in this process. */

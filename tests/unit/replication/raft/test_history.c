@@ -74,6 +74,34 @@ static void other_entries_are_a_divergence_unless_they_may_be_uncommitted(void *
     assert_int_equal(history_compare(&own_log, &own, &theirs, 0, false), HISTORY_AGREES);
 }
 
+static void the_only_voter_overwrites_no_entry_since_it_became_that(void **state)
+{
+    static const struct {
+        const char *name;
+        enum history_role own;
+        uint64_t members_term, their_last;
+        enum history_verdict verdict;
+    } rows[] = {
+        {"a prefix", HISTORY_ONLY_VOTER, 1, 9, HISTORY_AGREES},
+        {"other entries", HISTORY_ONLY_VOTER, 1, 12, HISTORY_DIVERGED},
+        {"more entries of an earlier term", HISTORY_ONLY_VOTER, 1, 30, HISTORY_DIVERGED},
+        {"left over from before the handover", HISTORY_ONLY_VOTER, 2, 12, HISTORY_AGREES},
+        {"both vote", HISTORY_VOTER, 1, 12, HISTORY_AGREES},
+    };
+    (void)state;
+    for (size_t i = 0; i < COUNT_OF(rows); i++) {
+        struct history_report own = report_of(rows[i].own, OWN_COMMIT, OWN_LAST);
+        /* After a power cut, a new voter knows neither its commit index nor its generations. */
+        const struct history_report theirs = {.commit_index = 1,
+                                              .last_index = rows[i].their_last,
+                                              .last_term = 1,
+                                              .role = HISTORY_VOTER};
+        own.members_term = rows[i].members_term;
+        if (history_compare(&own_log, &own, &theirs, 0, false) != rows[i].verdict)
+            fail_msg("%s", rows[i].name);
+    }
+}
+
 static void a_verdict_counts_only_for_a_recent_report_of_this_process(void **state)
 {
     (void)state;
@@ -94,6 +122,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(roles_and_marks_decide_between_logs_of_one_history),
         cmocka_unit_test(other_entries_are_a_divergence_unless_they_may_be_uncommitted),
+        cmocka_unit_test(the_only_voter_overwrites_no_entry_since_it_became_that),
         cmocka_unit_test(a_verdict_counts_only_for_a_recent_report_of_this_process),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
