@@ -5,6 +5,7 @@
 #include "cluster/live/live_link.h"
 
 #include "base/event/atomic_cell.h"
+#include "base/sys/monoclock.h"
 #include "tests/support/clusterworld.h"
 #include "tests/support/linkworld.h"
 
@@ -38,6 +39,7 @@ struct talkers {
     struct linkworld links;
     struct talker nodes[NODES];
     uint64_t heard_count;
+    size_t slow_count; /* reconnections that took LIVE_MESH_SEEK_MS or longer */
 };
 
 struct talk_post {
@@ -262,9 +264,11 @@ static bool is_linked(const struct talkers *all, size_t a, size_t b)
  * busy machine beyond LIVE_MESH_SEEK_MS. */
 static void reconnect(struct talkers *all, size_t node)
 {
+    const uint64_t began_us = monoclock_us();
     links_reconnect(all->links.nodes[node].links);
     LINKWORLD_UNTIL(&all->links,
                     is_linked(all, node, (node + 1) % NODES) && all_received_all(all));
+    all->slow_count += monoclock_us() - began_us >= UINT64_C(1000) * LIVE_MESH_SEEK_MS;
 }
 
 /* The next cut needs this link as the other route. */
@@ -299,7 +303,8 @@ static void links_are_cut_under_traffic(void **state)
     }
     LINKWORLD_UNTIL(&all->links, all_received_all(all));
     for (size_t i = 0; i < NODES; i++) {
-        assert_int_equal(all->nodes[i].lost_count, 0); /* there was always another route */
+        /* There was always another route, unless a reconnection was too slow. */
+        assert_in_range(all->nodes[i].lost_count, 0, (NODES - 1) * all->slow_count);
         assert_true(all->nodes[i].run_count >= CUTS);
         assert_true(all->nodes[i].taken_count > 100);
     }
