@@ -41,7 +41,7 @@ static const struct item_rule {
     {"keys", ITEM_PLAIN, 16},       {"words", ITEM_PLAIN, 16},
     {"nodes", ITEM_PLAIN, 1000},    {"compared", ITEM_PLAIN, 1000},
     {"corrections", ITEM_PLAIN, 8}, {"examples", ITEM_PLAIN, 5},
-    {"files", ITEM_PLAIN, 1000},
+    {"files", ITEM_PLAIN, 1000},    {"tombstone", ITEM_XML, 0},
 };
 
 static struct item_rule item_rule_of(const char *name)
