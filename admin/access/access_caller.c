@@ -293,7 +293,7 @@ static bool access_caller_factor(const struct statedb_view *view, struct span us
     if (read_user(view, user, &row) != 1 || !credential_policy_keeps_password_login(view, user))
         return false;
     *ret_index = row->second_factor ? row->second_factor->index : 0;
-    return row->second_factor || !directory_factor_is_required(view);
+    return directory_factor_of(row) || !directory_factor_is_required(view);
 }
 
 static void access_caller_session(const struct statedb_view *view, struct span token,

@@ -11,6 +11,7 @@
 #include "cluster/services/core/services_propose.h"
 #include "cluster/services/directory/directory_account.h"
 #include "cluster/services/directory/directory_factor.h"
+#include "cluster/services/grant/grant_credential.h"
 #include "cluster/services/sso/sso_site.h"
 #include "presenced/admin/v1/second_factor.rpc.h"
 #include "proto/auth/totp.h"
@@ -36,7 +37,7 @@ struct factor_call {
 static void factor_describe(struct rpc_call *call, const Store__UserRow *row,
                             Admin__SecondFactor *answer)
 {
-    const Store__SecondFactor *factor = row->second_factor;
+    const Store__SecondFactor *factor = directory_factor_of(row);
 
     answer->role = rpc_call_text(call, row->role);
     answer->enabled_us = factor ? factor->enabled_us : 0;
@@ -90,6 +91,21 @@ static void factor_make_secret(struct factor_call *c)
     }
 }
 
+struct factor_credentials {
+    const char *user;
+    size_t count;
+};
+
+static void factor_count_credential(const struct object_kind *kind,
+                                    const Admin__AdminCredential *credential,
+                                    const struct grant_credential_owner *owner, void *arg)
+{
+    struct factor_credentials *made = arg;
+
+    (void)kind, (void)credential;
+    made->count += strcmp(owner->address, made->user) == 0;
+}
+
 static void factor_changed(struct rpc_call *call, const Store__Result *result)
 {
     struct factor_call *c = call->user;
@@ -103,9 +119,15 @@ static void factor_changed(struct rpc_call *call, const Store__Result *result)
         return;
     }
     factor_describe(call, row, &c->answer);
-    if (!row->second_factor && row->role[0] && directory_factor_is_required(view))
+    if (!directory_factor_of(row) && row->role[0] && directory_factor_is_required(view))
         c->answer.notice = UNCONST("admin.require_second_factor is on, so the user's password "
                                    "no longer opens the console");
+    struct factor_credentials made = {c->check.user, 0};
+    grant_credential_each(view, factor_count_credential, &made);
+    if (directory_factor_of(row) && made.count)
+        c->answer.notice =
+            UNCONST("the API tokens and certificates that the user has made still "
+                    "work without a code: see apitoken list and admincert list");
     rpc_call_finish(call, &c->answer.base);
 }
 
@@ -221,7 +243,7 @@ static int factor_list_all(struct rpc_call *call, const char *after, size_t max,
     int rc = 0;
 
     READ_EACH (read_users, it, services_context_view(call), span_text(after), SIZE_MAX, &rc) {
-        if (it.row->role[0] || it.row->second_factor)
+        if (it.row->role[0] || directory_factor_of(it.row))
             factor_list_add(call, list, it.user, it.row);
         if (list->n_second_factors == max || ++seen == FACTOR_SCAN_MAX) {
             list->next_page_token = arena_text(&call->arena, it.user);
@@ -267,7 +289,7 @@ static void factor_check_users(struct check_report *report)
     if (!directory_factor_is_required(view))
         return;
     READ_EACH (read_users, it, view, SPAN_NONE, SIZE_MAX, &rc)
-        if (it.row->role[0] && !it.row->is_disabled && !it.row->second_factor &&
+        if (it.row->role[0] && !it.row->is_disabled && !directory_factor_of(it.row) &&
             sso_site_allows_admin_password(view, it.user) && count++ < FACTOR_NAMES_MAX)
             strbuf_printf(&names, "%s%.*s", names.size ? ", " : "", SPAN_ARG(it.user));
     if (count)

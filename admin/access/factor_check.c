@@ -135,12 +135,12 @@ void factor_check_begin(struct factor_check *check, const char *code)
         check->done(check, LOGIN_REASON_UNAVAILABLE);
         return;
     }
-    if (!row->second_factor) {
+    check->factor_index = row->second_factor ? row->second_factor->index : 0;
+    if (!directory_factor_of(row)) {
         check->done(check, directory_factor_is_required(view) ? LOGIN_REASON_NO_SECOND_FACTOR
                                                               : LOGIN_REASON_NONE);
         return;
     }
-    check->factor_index = row->second_factor->index;
     const enum login_reason reason = factor_judge(check, row->second_factor, code, &match);
     if (reason)
         check->done(check, reason);

@@ -5,6 +5,7 @@
 #include "base/util/cleanup.h"
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/core/services_context.h"
+#include "cluster/services/directory/directory_factor.h"
 #include "cluster/services/object/object_store.h"
 #include "presenced/admin/v1/access.pb-c.h"
 #include "proto/rpc/object/kinds_access.h"
@@ -83,7 +84,7 @@ static int restored_administrators(struct restored_list *list, bool shows_factor
     READ_EACH (read_users, it, list->view, SPAN_NONE, SIZE_MAX, &rc) {
         CLEANUP(strbuf_done) struct strbuf name = {0};
         const char *factor =
-            it.row->second_factor ? "second factor of the backup" : "no second factor";
+            directory_factor_of(it.row) ? "second factor of the backup" : "no second factor";
 
         if (it.row->is_disabled ||
             rpc_table_role_parse(span_text(it.row->role)) <= RPC_ROLE_ANYONE)

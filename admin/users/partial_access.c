@@ -2,6 +2,7 @@
 #include "admin/users/partial_access.h"
 
 #include "base/util/cleanup.h"
+#include "cluster/services/directory/directory_factor.h"
 #include "replication/read/read.h"
 #include "replication/read/read_removal.h"
 #include "replication/read/read_room.h"
@@ -56,7 +57,7 @@ static void access_of_user(struct partial_access *access, const struct statedb_v
                   account->is_team_role ? ", through a team" : "");
     access_add(access, &text, arena);
     strbuf_printf(&text, "%s; `presencectl totp reset %s` makes a new one",
-                  account->second_factor
+                  directory_factor_of(account)
                       ? "it has the second factor of the backup, and recovery codes that were "
                         "used since then work again"
                       : "it has no second factor",

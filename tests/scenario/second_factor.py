@@ -110,6 +110,11 @@ def a_code_works_once_in_the_cluster():
     reset("ann")
     expect(not is_open(session), "the session outlasts its factor")
     is_refused(login("ann", factor["recoveryCodes"][4]), "wrong code")
+    node().ctl("totp", "remove", "ann", "--yes")
+    expect(not is_open(before), "an ended session has returned")
+    session = session_of(login("ann"))
+    expect(post("apiTokens", {"holder": "script", "role": "admin"}, session).ok)
+    expect("still work without a code" in reset("ann")["notice"])
 
 
 @case

@@ -19,6 +19,6 @@ bool directory_factor_is_needed(const struct statedb_view *view, struct span use
 {
     READ_OWNED Store__UserRow *row = NULL;
 
-    return read_user(view, user, &row) != 1 || row->second_factor ||
+    return read_user(view, user, &row) != 1 || directory_factor_of(row) ||
            directory_factor_is_required(view);
 }

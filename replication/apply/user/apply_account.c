@@ -101,12 +101,15 @@ static void account_change_factor(struct apply *a, struct span user, Store__User
 
     if ((c->kind >= STORE__SECOND_FACTOR_CHANGE__KIND__REPLACE &&
          c->factor_index != (factor ? factor->index : 0)) ||
-        (is_use && (!factor || !account_factor_use(factor, c)))) {
+        (is_use && (!factor || !factor->secret.len || !account_factor_use(factor, c)))) {
         apply_refuse(a, REFUSAL_CONFLICT);
         return;
     }
     if (c->kind == STORE__SECOND_FACTOR_CHANGE__KIND__REMOVE) {
-        row->second_factor = NULL;
+        if (factor && factor->secret.len) { /* the new index ends its sessions */
+            factor->secret.len = 0;
+            factor->index = a->index;
+        }
     } else if (!is_use) {
         factor = row->second_factor = arena_zeroed(a->arena, sizeof(*factor));
         store__second_factor__init(factor);

@@ -164,7 +164,7 @@ static void a_code_is_used_once(void **state)
         {"the recovery codes are new", RECOVERY, 9, false, DONE},
         {"an unknown kind", RECOVERY + 1, 0, false, MALFORMED},
         {"a removal", REMOVE, 0, false, DONE},
-        {"a code after it", CODE, 9, true, REFUSED},
+        {"a code after it", CODE, 9, false, REFUSED},
     };
     uint8_t secret[20] = {1};
     uint64_t present = 0, former = 0;
@@ -187,7 +187,7 @@ static void a_code_is_used_once(void **state)
             fail_msg("%s", rows[i].name);
         if (rows[i].outcome == DONE && rows[i].kind <= REPLACE) {
             former = present;
-            present = rows[i].kind == REMOVE ? 0 : s.index;
+            present = s.index;
         }
     }
     store_close(&s);
