@@ -6,6 +6,7 @@
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "base/util/container_of.h"
+#include "base/util/err.h"
 #include "cluster/services/core/check_report.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/core/services_propose.h"

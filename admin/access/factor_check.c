@@ -6,6 +6,7 @@
 #include "base/sys/monoclock.h"
 #include "base/util/backoff.h"
 #include "base/util/cleanup.h"
+#include "base/util/err.h"
 #include "base/util/hashmap.h"
 #include "base/util/mem.h"
 #include "cluster/cluster.h"
