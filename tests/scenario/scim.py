@@ -168,6 +168,84 @@ def a_reused_name_gets_a_new_account():
 
 
 @case
+def a_name_in_take_over_is_used_once():
+    node().add_users("yan")
+    node().ctl("user", "role", "yan", "admin")
+    scim = source("once", "--take-over", "yan", "--take-over", "newcomer", "--take-over", "*")
+    yan, newcomer = scim.add_user("yan", externalId="1"), scim.add_user("newcomer")
+    has(ctl_json(node(), "scim", "show", "once"), takeOver=["*"])
+    for user in (yan, newcomer):
+        scim.call("DELETE", f"Users/{user}", status=204)
+    scim.call("POST", "Users", {"userName": "yan", "externalId": "2"}, 409, "uniqueness")
+    has(entry("yan"), disabled=True)
+    expect(scim.add_user("newcomer") != newcomer)
+
+    node().ctl("scim", "update", "once", "--take-over", "yan")
+    expect(scim.add_user("yan") == yan)
+    has(entry("yan"), disabled=False)
+    expect(console_login("yan", PASSWORD.format("yan")) == 401)
+
+
+@case
+def a_wrong_request_renames_no_deleted_user():
+    scim, mail = source("aside"), [{"value": "lea@mail.test"}]
+    user = scim.add_user("lea", emails=mail)
+    scim.call("DELETE", f"Users/{user}", status=204)
+    for name in ("a\U0001f600", "a\u05d0", "a@unserved.test"):
+        scim.call("POST", "Users", {"userName": name, "emails": mail}, 400, "invalidValue")
+        has(entry("lea"), uuid=user, mail="lea@mail.test")
+
+
+@case
+def a_refused_attribute_does_not_keep_a_user_enabled():
+    scim = source("leaving", "--accept-passwords")
+    scim.add_user("occupied")
+    path = f"Users/{scim.add_user('pat', title='Clerk')}"
+    for changes, name, title in (
+        ({"userName": "pat@unserved.test", "title": "Cook"}, "pat", "Cook"),
+        ({"userName": "occupied", "title": "a\nb"}, "pat", "Cook"),
+        ({"password": "dvpw-is-reserved", "title": "Chef"}, "pat", "Chef"),
+        ({"nickName": "x" * 17000}, "pat", "Chef"),
+        ({"userName": "pat2", "title": "a\nb"}, "pat2", "Chef"),
+    ):
+        has(scim.patch(path, ("replace", None, {"active": False, **changes})), active=False,
+            userName=name, title=title)
+        has(entry(name), disabled=True, title=title)
+        scim.patch(path, ("replace", "active", True))
+    has(scim.call("PUT", path, {"userName": "occupied", "active": False}), userName="pat2")
+    has(entry("pat2"), disabled=True)
+    record = ctl_json(node(), "audit", "pat2")["records"][0]
+    expect("left out: another user has the name" in record["message"], record)
+
+
+@case
+def the_help_desk_enables_no_leaver():
+    scim = source("leavers")
+    users = {name: f"Users/{scim.add_user(name)}" for name in ("gone", "paused", "barred")}
+    desk = Scim(node(), new_token(node(), "desk", "helpdesk")).session
+    desk.headers["Content-Type"] = "application/json"
+    api = f"https://{node().address}:9443/v1"
+
+    def switch(name, is_disabled):
+        return desk.post(f"{api}/users/{name}:setDisabled", json={"isDisabled": is_disabled})
+
+    for is_disabled in (True, False, True):
+        expect(switch("barred", is_disabled).status_code == 200)
+    scim.patch(users["paused"], ("replace", "active", False))
+    for name in ("gone", "barred"):
+        scim.call("DELETE", users[name], status=204)
+    for name in users:
+        for answer in (switch(name, False),
+                       desk.patch(f"{api}/endUsers/{name}", json={"disabled": False})):
+            expect(answer.status_code == 403 and "role operator" in answer.text, answer.text)
+        has(entry(name), disabled=True)
+    node().ctl("user", "enable", "gone")
+    expect(findings(node(), "scim")["scim.deleted"].endswith(f": gone@{DOMAIN}"))
+    node().ctl("user", "disable", "gone")
+    expect("scim.deleted" not in findings(node(), "scim"))
+
+
+@case
 def a_removed_user_waits_for_the_grace_period():
     scim = source("grace")
     user = scim.add_user("gina")
@@ -351,6 +429,21 @@ def a_local_team_needs_a_link():
     expect(scim.members_of(group) == set())
     scim.patch(f"Groups/{group}", ("replace", "members", members(dan)))
     expect(team_users("Board") == {"dan", "eve"} and scim.members_of(group) == {dan})
+
+
+@case
+def unlinking_a_source_takes_its_users_out():
+    east, west = source("east"), source("west")
+    east.add_group("Shared", east.add_user("ella"))
+    wim, wanda = west.add_user("wim"), west.add_user("wanda")
+    west.add_group("Western", wim, wanda)
+    west.patch(f"Users/{wanda}", ("replace", "active", False))
+    node().ctl("team", "link", "Shared", "Western")
+    node().ctl("team", "role", "Shared", "admin")
+    expect(ctl_json(node(), "user", "show", "wim")["role"] == "admin")
+    node().ctl("team", "unlink", "Shared", "scim:west")
+    expect(team_users("Shared") == {"ella"})
+    expect(not ctl_json(node(), "user", "show", "wim")["role"])
 
 
 def in_parallel(scim, act, items):

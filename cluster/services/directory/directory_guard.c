@@ -8,7 +8,9 @@
 #include "base/util/err.h"
 #include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/config/node_config.h"
+#include "cluster/services/core/services_context.h"
 #include "cluster/services/directory/directory_ldap.h"
+#include "cluster/services/directory/directory_user.h"
 #include "proto/rpc/object/kinds_ldap.h"
 #include "proto/rpc/object/kinds_scim.h"
 #include "proto/rpc/object/kinds_sso.h"
@@ -198,8 +200,39 @@ static bool guard_allows_address(struct object_edit *edit)
                                           former ? former->address : "", &edit->error);
 }
 
+/* A deleted user has no resource, and may have been disabled by an administrator before. */
+static bool guard_allows_enabling(const Admin__EndUser *user, struct object_error *error)
+{
+    return !user->disabled || !user->scim_source[0] ||
+           (!user->ldap_missing && user->scim_resource[0]) ||
+           object_value_fail(error, RPC_STATUS_PERMISSION_DENIED, GUARD_HINT,
+                             "enabling %.150s needs the role operator, because the SCIM source "
+                             "%.128s has disabled or deleted the user",
+                             user->address, user->scim_source);
+}
+
+bool directory_guard_may_enable(struct rpc_call *call, const char *address)
+{
+    Admin__EndUser *user = NULL;
+    struct object_error error;
+
+    if (call->caller.role >= RPC_ROLE_OPERATOR)
+        return true;
+    const int rc = directory_user_by_address(services_context_view(call), span_text(address),
+                                             &call->arena, &user);
+    if (rc == 0 || (rc == 1 && guard_allows_enabling(user, &error)))
+        return true;
+    if (rc < 0)
+        rpc_call_fail(call, rpc_status_of_err(rc), NULL, "the store cannot be read");
+    else
+        rpc_call_fail(call, error.status, GUARD_HINT, "%s", error.text);
+    return false;
+}
+
 bool directory_guard_allows(struct object_edit *edit)
 {
+    const Admin__EndUser *user = edit->object;
+
     if (edit->is_sync)
         return true;
     if (!edit->former)
@@ -207,5 +240,6 @@ bool directory_guard_allows(struct object_edit *edit)
     return guard_allows_account(edit) && guard_allows_fields(edit) &&
            (edit->role >= RPC_ROLE_OPERATOR ||
             (guard_allows_names(edit) && guard_allows_address(edit) &&
-             guard_allows_sip_password(edit)));
+             guard_allows_sip_password(edit) &&
+             (user->disabled || guard_allows_enabling(edit->former, &edit->error))));
 }

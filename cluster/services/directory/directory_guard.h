@@ -10,12 +10,15 @@
  * - So do the address of a synced user, and an address that forwards to a renamed user. Whoever
  *   gets it also gets the messages that are still meant for its last holder.
  * - A SIP password needs the role operator if LDAP checks the user's password.
+ * - Enabling a user whom a SCIM source has disabled or deleted needs the role operator.
  *
- * Threads: any. */
+ * Threads: any, unless a function takes a call. */
 #pragma once
 
 #include "cluster/services/object/object_edit.h"
 #include "proto/rpc/object/kinds_directory.h"
+
+struct rpc_call;
 
 /* For the stage hook, once the new address and the names that follow it are known. */
 bool directory_guard_allows(struct object_edit *edit);
@@ -25,6 +28,9 @@ bool directory_guard_allows(struct object_edit *edit);
 bool directory_guard_allows_address(const struct statedb_view *view, enum rpc_role role,
                                     const char *address, const char *former,
                                     struct object_error *error);
+
+/* Whether the caller may enable the user with this address. If not, fails the call. */
+bool directory_guard_may_enable(struct rpc_call *call, const char *address);
 
 /* The user's synced fields that the role may not change. The list lives in the arena. */
 size_t directory_guard_read_only_fields(const struct statedb_view *view,

@@ -339,6 +339,15 @@ struct team_separation {
     size_t read_count;
 };
 
+/* As in a sync, a user whose entry is gone or deleted keeps the team and so its retention. */
+static bool team_is_provisioned_by(const Admin__EndUser *user, const char *directory)
+{
+    if (strncasecmp(directory, KINDS_SCIM_LINK, strlen(KINDS_SCIM_LINK)) == 0 &&
+        user->scim_resource[0])
+        return strcasecmp(user->scim_source, directory + strlen(KINDS_SCIM_LINK)) == 0;
+    return !user->ldap_missing && strcasecmp(user->ldap_directory, directory) == 0;
+}
+
 static void team_separate(struct rpc_call *call, const Store__Result *result)
 {
     struct team_separation *s = call->user;
@@ -356,11 +365,9 @@ static void team_separate(struct rpc_call *call, const Store__Result *result)
     int rc = 0;
     READ_EACH (read_team_users, it, services_context_view(call), s->step.team, s->after, &rc) {
         Admin__EndUser *user = NULL;
-        /* As in a sync, a user whose entry is gone keeps the team and so its retention. */
         if (directory_user_by_address(services_context_view(call), it.user, &scratch, &user) ==
                 1 &&
-            !user->ldap_missing &&
-            strcasecmp(user->ldap_directory, s->edit.change.unlink->directory) == 0)
+            team_is_provisioned_by(user, s->edit.change.unlink->directory))
             s->step.leaving[s->step.n_leaving++] = arena_text(&call->arena, it.user);
         if (++s->read_count < TEAM_PAGE_MAX)
             continue;

@@ -428,7 +428,7 @@ static void directory_user_rpc_switch(struct rpc_call *call,
     CLEANUP(object_batch_done) struct object_batch batch = {0};
     Admin__EndUser *user = NULL;
     const char *name = user_to_change(call, request->user);
-    if (!name)
+    if (!name || (!request->is_disabled && !directory_guard_may_enable(call, name)))
         return;
     services_propose_expect(call, STORE__PRECONDITION__KIND__USER, name, request->version);
     if (request->is_disabled && user_keep_disabled(call, name))

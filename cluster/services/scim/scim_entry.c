@@ -6,6 +6,7 @@
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "base/util/utf8.h"
+#include "cluster/services/core/services_context.h"
 #include "cluster/services/directory/directory_address.h"
 #include "cluster/services/directory/directory_domain.h"
 #include "cluster/services/directory/directory_name.h"
@@ -13,8 +14,11 @@
 #include "proto/rpc/object/object_rules.h"
 #include "replication/read/read_address.h"
 #include "replication/read/read_removal.h"
+#include "replication/replica.h"
 
 #define ENTRY_LEFT " left" /* after the source's uuid, in the only key of a deleted user */
+
+enum { ENTRY_LEAVERS_SHOWN = 5 };
 
 /* ---- Ownership -------------------------------------------------------------------------- */
 
@@ -43,6 +47,34 @@ void scim_entry_leave(struct scim_request *r, Admin__EndUser *user)
     user->scim_keys[0] = entry_left_key(r);
     user->n_scim_keys = 1;
     directory_sync_set_active(user, false);
+}
+
+void scim_entry_check_leavers(struct check_report *report)
+{
+    const struct statedb_view *view = replica_view(report->services->replica);
+    const uint32_t index =
+        protobuf_c_message_descriptor_get_field_by_name(kinds_directory_user.type, "scim_keys")
+            ->id;
+
+    OBJECT_EACH (kinds_scim_source, source, view, NULL) {
+        CLEANUP(strbuf_done) struct strbuf key = {0}, names = {0};
+        size_t count = 0;
+        strbuf_printf(&key, "%s" ENTRY_LEFT, source->uuid);
+        READ_EACH (read_object_indexed, it, view, READ_OBJECT_USER, index, strbuf_span(&key),
+                   NULL) {
+            READ_OWNED Store__UserRow *account = NULL;
+            if (read_user(view, it.key, &account) == 1 && !account->is_disabled &&
+                ++count <= ENTRY_LEAVERS_SHOWN)
+                strbuf_printf(&names, ", %.*s", SPAN_ARG(it.key));
+        }
+        if (count > ENTRY_LEAVERS_SHOWN)
+            strbuf_printf(&names, " and %zu more", count - ENTRY_LEAVERS_SHOWN);
+        if (count > 0)
+            check_report_add(report, "scim.deleted", CHECK_REPORT_WARN,
+                             "presencectl user disable USER, or user update USER --local",
+                             "users whom the SCIM source %s has deleted are enabled:%s",
+                             source->name, names.data + 1);
+    }
 }
 
 Admin__EndUser *scim_entry_find(struct scim_request *r, const char *id, struct arena *arena)
@@ -201,6 +233,31 @@ static bool entry_is_given(const struct scim_request *r, const char *name)
         if (strcasecmp(r->source->take_over[i], name) == 0)
             return true;
     return false;
+}
+
+bool scim_entry_use_up_names(struct scim_request *r, const Admin__EndUser *user)
+{
+    Admin__ScimSource *source = NULL;
+    size_t count = 0;
+
+    if (!entry_is_given(r, user->name) && !entry_is_given(r, user->address))
+        return true;
+    /* Another request may have changed the list since r->source was read. */
+    const int rc =
+        OBJECT_READ(r->view, kinds_scim_source, span_text(r->source->name), &r->arena, &source);
+    if (rc != 1)
+        return rc == 0 || scim_request_fail_store(r, rc);
+    for (size_t i = 0; i < source->n_take_over; i++) {
+        char *name = source->take_over[i];
+        if (strcmp(name, "*") == 0 ||
+            (strcasecmp(name, user->name) != 0 && strcasecmp(name, user->address) != 0))
+            source->take_over[count++] = name;
+    }
+    if (count < source->n_take_over) {
+        source->n_take_over = count;
+        (void)object_batch_put(&r->batch, &kinds_scim_source, source, OBJECT_BATCH_REPLACE);
+    }
+    return true;
 }
 
 /* Whether an LDAP directory or a SCIM source that still exists provisions the user. */

@@ -3,6 +3,7 @@
  * its names. Errors and threads as in scim_request.h. */
 #pragma once
 
+#include "cluster/services/core/check_report.h"
 #include "cluster/services/directory/directory_sync.h"
 #include "cluster/services/scim/scim_request.h"
 
@@ -12,6 +13,9 @@ bool scim_entry_has_left(struct scim_request *r, const Admin__EndUser *user);
 
 /* Makes the user one whom the source has deleted. */
 void scim_entry_leave(struct scim_request *r, Admin__EndUser *user);
+
+/* Warns of deleted users who are enabled, as their source can no longer disable them. */
+void scim_entry_check_leavers(struct check_report *report);
 
 /* The source's user with this id. NULL without an error: there is none. */
 Admin__EndUser *scim_entry_find(struct scim_request *r, const char *id, struct arena *arena);
@@ -31,6 +35,10 @@ void scim_entry_yield_mail(struct scim_request *r, const Admin__EndUser *former,
 /* For a POST: the existing account that the new user takes over. NULL without an error: the
  * user gets a new account. */
 Admin__EndUser *scim_entry_match(struct scim_request *r, const Admin__EndUser *wanted);
+
+/* Stages the removal of the user's names from the source's take_over. A name that stayed there
+ * would give the account to the next person of that name. */
+bool scim_entry_use_up_names(struct scim_request *r, const Admin__EndUser *user);
 
 /* An account that the source has deleted, changed so that it gives up the names that the user
  * wants. NULL without an error: none has them. `former` may be NULL. */

@@ -6,6 +6,7 @@
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/object/object_edit.h"
 #include "cluster/services/scim/scim_brake.h"
+#include "cluster/services/scim/scim_entry.h"
 #include "cluster/services/scim/scim_group.h"
 #include "cluster/services/scim/scim_query.h"
 #include "cluster/services/scim/scim_user.h"
@@ -222,8 +223,14 @@ static bool service_stage_source(struct object_edit *edit)
 static const struct object_hooks service_hooks[] = {
     {.kind = &kinds_scim_source, .stage = service_stage_source}};
 
+static void service_check(struct check_report *report)
+{
+    scim_brake_check(report);
+    scim_entry_check_leavers(report);
+}
+
 static const struct check_report_family service_checks[] = {
-    {.name = "scim", .run = scim_brake_check}};
+    {.name = "scim", .run = service_check}};
 
 const struct services_module scim_service_module = {SERVICES_HOOKS(service_hooks),
                                                     SERVICES_CHECKS(service_checks)};

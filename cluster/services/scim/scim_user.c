@@ -7,13 +7,16 @@
 #include "base/util/err.h"
 #include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/core/services_context.h"
-#include "cluster/services/directory/directory_domain.h"
+#include "cluster/services/directory/directory_address.h"
 #include "cluster/services/directory/directory_grant.h"
 #include "cluster/services/directory/directory_password.h"
 #include "cluster/services/scim/scim_brake.h"
 #include "cluster/services/scim/scim_entry.h"
-#include "proto/auth/address.h"
 #include "proto/rpc/object/object_rules.h"
+
+/* The parts of a resource. If one is refused, a request that disables the user goes on without
+ * it. */
+enum { USER_PASSWORD = 1, USER_NAMES = 2, USER_PROFILE = 4, USER_ALL_PARTS = 7 };
 
 /* A change begins again after each of its waits, because the account may have changed. */
 struct user_change {
@@ -21,6 +24,9 @@ struct user_change {
     struct password_hash password;
     bool is_hashed;
     const char *id;
+    bool is_disabling;
+    unsigned kept;       /* the parts that keep their former values */
+    const char *refusal; /* why they do */
 };
 
 static const char *const user_name_fields[] = {"name", "address", "mail", "directory_uri",
@@ -73,6 +79,54 @@ static size_t user_count_enabled(struct scim_request *r)
 
 /* ---- Deciding --------------------------------------------------------------------------- */
 
+static unsigned user_part_of(const char *attribute)
+{
+    if (strcmp(attribute, "active") == 0)
+        return 0;
+    if (strcmp(attribute, "userName") == 0 || strcmp(attribute, "emails") == 0)
+        return USER_NAMES;
+    return strcmp(attribute, "password") == 0 ? USER_PASSWORD : USER_PROFILE;
+}
+
+static void user_keep_parts(struct scim_request *r, json_t *resource)
+{
+    const struct user_change *c = r->change;
+    json_auto_t *stored = json_loads(c->former->scim_resource, 0, NULL);
+    const char *attribute = NULL;
+    json_t *value = NULL;
+    void *next = NULL;
+
+    json_object_foreach_safe(resource, next, attribute, value)
+    {
+        if (user_part_of(attribute) & c->kept)
+            (void)json_object_del(resource, attribute);
+    }
+    json_object_foreach(stored, attribute, value)
+    {
+        if (user_part_of(attribute) & c->kept)
+            (void)json_object_set(resource, attribute, value);
+    }
+    scim_request_remark(r, "a part of the request is left out: %s", c->refusal);
+}
+
+/* After an error: whether to try again with other parts kept. Counting upwards reaches a set of
+ * parts before every set that includes it, so no more is kept than is refused. */
+static bool user_keep_more(struct scim_request *r)
+{
+    struct user_change *c = r->change;
+    const int status = r->error.status;
+
+    if (!c->is_disabling || c->kept == USER_ALL_PARTS ||
+        (status != 400 && status != 409 && status != 413))
+        return false;
+    if (c->kept++ == 0)
+        c->refusal = arena_text(&r->arena, span_text(r->error.detail));
+    r->error.status = 0;
+    object_batch_done(&r->batch);
+    strbuf_clear(&r->remarks);
+    return true;
+}
+
 /* A user with a role keeps all login names. A request that would change them is refused, unless
  * it also disables the user: Entra ID changes the userName of a user whom it deletes. */
 static bool user_keep_names(struct scim_request *r, const Admin__EndUser *before,
@@ -107,7 +161,7 @@ static bool user_set_names(struct scim_request *r, const json_t *former, json_t 
         return true;
     if (former)
         scim_entry_fill_names(r, former, &before);
-    if (scim_entry_has_role(r, c->former))
+    if ((c->kept & USER_NAMES) || scim_entry_has_role(r, c->former))
         return user_keep_names(r, &before, former, resource);
     /* An address from an administrator stays until the names change that it would follow. */
     if (!former || !r->source->follow_renames || strcmp(before.address, c->user->address) == 0)
@@ -123,7 +177,8 @@ static void user_take_over(struct scim_request *r, struct object_edit *edit)
     scim_request_remark(r, "took over the existing account");
     object_value_clear(c->user, "ldap_directory");
     object_value_clear(c->user, "ldap_id");
-    if (scim_entry_has_role(r, c->former))
+    const bool was_deleted = c->former->scim_source[0] && !c->former->scim_resource[0];
+    if (!was_deleted && scim_entry_has_role(r, c->former))
         return;
     c->user->has_sip_password = false;
     if (!edit->password)
@@ -183,6 +238,10 @@ static bool user_fill(struct scim_request *r)
     if (!resource)
         return false;
     r->subject = arena_text(&r->arena, span_text(scim_value_text(resource, "userName")));
+    c->is_disabling =
+        former && !c->former->disabled && json_is_false(json_object_get(resource, "active"));
+    if (former && c->kept)
+        user_keep_parts(r, resource);
     if (r->input && !json_object_get(resource, "active"))
         (void)json_object_set_new(resource, "active",
                                   json_boolean(!former || !c->former->disabled));
@@ -231,10 +290,13 @@ static bool user_stage_leaver(struct scim_request *r)
 
     if (!aside)
         return false;
-    if (!directory_domain_is_served(r->view, address_domain_of(span_text(c->user->address))))
+    if (!directory_user_fold_id(span_text(c->user->name), &r->arena))
         return false; /* the user is refused for that */
-    if (!object_rules_check(edit.kind, c->user, &r->arena, &edit.error) ||
-        !object_edit_stage(&edit))
+    struct object_edit own = user_edit(r, c->former, object_value_clone(c->user, &r->arena));
+    if (!object_rules_check(own.kind, own.object, &r->arena, &own.error) ||
+        !directory_address_stage(&own))
+        return scim_request_fail_rule(r, &own.error);
+    if (!object_edit_stage(&edit))
         return scim_request_fail_rule(r, &edit.error);
     edit.op->rename->forward_s = 0;
     scim_request_note_user(r, aside->address);
@@ -276,8 +338,10 @@ static bool user_stage(struct scim_request *r)
     c->id = c->user->uuid;
     if (object_edit_is_unchanged(&edit))
         return true;
-    /* The brake's count comes first, so that a stale one stops the user's operation. */
-    if (!scim_brake_allows(r, DIRECTORY_SYNC_USERS, is_lost, user_count_enabled))
+    /* The source and the brake's count come first, so that a stale one stops the user's
+     * operation. */
+    if (!scim_entry_use_up_names(r, c->former ? c->former : c->user) ||
+        !scim_brake_allows(r, DIRECTORY_SYNC_USERS, is_lost, user_count_enabled))
         return false;
     if (!object_edit_stage(&edit))
         return scim_request_fail_rule(r, &edit.error);
@@ -313,7 +377,10 @@ static void user_hashed(int rc, void *arg)
     else
         (void)scim_error_set(&r->error, 400, "invalidValue", "%s",
                              password_hash_error(c->password.rc));
-    scim_request_end(r, 0);
+    if (user_keep_more(r))
+        user_try_change(r);
+    else
+        scim_request_end(r, 0);
 }
 
 static void user_hash(struct scim_request *r)
@@ -342,10 +409,9 @@ static bool user_prepare(struct scim_request *r)
     return true;
 }
 
-static void user_try_change(struct scim_request *r)
+/* Returns false after an error. Otherwise the request goes on, and may have ended. */
+static bool user_begin_step(struct scim_request *r)
 {
-    if (!r->change)
-        r->change = arena_zeroed(&r->arena, sizeof(struct user_change));
     const struct user_change *c = r->change;
     const bool is_prepared = user_prepare(r);
 
@@ -356,7 +422,19 @@ static void user_try_change(struct scim_request *r)
     else if (!r->error.status && user_stage(r))
         scim_request_commit(r, user_answer_change);
     else
-        scim_request_end(r, 0);
+        return false;
+    return true;
+}
+
+static void user_try_change(struct scim_request *r)
+{
+    if (!r->change)
+        r->change = arena_zeroed(&r->arena, sizeof(struct user_change));
+    while (!user_begin_step(r))
+        if (!user_keep_more(r)) {
+            scim_request_end(r, 0);
+            return;
+        }
 }
 
 static const char *const user_indexed[] = {"userName", "externalId", "emails", NULL};
