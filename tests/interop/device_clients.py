@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""One company login on every device. With single sign-on only, a user logs in to the web client at
-Keycloak, makes device passwords there, and chats from Dino, go-sendxmpp and baresip."""
+"""One login on every device of the example company. With single sign-on only, a user logs in to the
+web client at Keycloak, makes device passwords there, and chats from Dino, go-sendxmpp and baresip."""
 
 import contextlib
 import functools
@@ -15,56 +15,60 @@ import types
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 import keycloak
-import tokens
 import web_client as chat
 from browser import Browser
 from cases import case, expect, wait_for
+from company import ADMIN_PASSWORD, STAFF_DOMAIN, Company
+from company_site import ADDRESSES, host
+from console_page import log_in
 from desk import NOBODY, Desk
+from manual import adapted, blocks
 from provisioning import ctl_json
-from server import DOMAIN, PASSWORD, Cluster
 from sip_site import records
 from softphone import Baresip
-from wire import signed_in
 
-ALICE, RESCUE = f"alice@{DOMAIN}", f"rescue@{DOMAIN}"
+IVAN, JUDY = f"ivan@{STAFF_DOMAIN}", f"judy@{STAFF_DOMAIN}"
+PAGE = "deploy/device-passwords.md#"
 LIMIT_S, END_S = 90, 5
 SECTION = "#device-passwords"
 started = contextlib.ExitStack()
 
 
+def turn_passwords_off(company):
+    """The telephony cluster issues the tokens. alice, the administrator, is the recovery account."""
+    machine, t1 = company["keycloak"], company["t1"]
+    keycloak.install()
+    with machine.entered():
+        server = started.enter_context(keycloak.Keycloak(company.site.pki, machine.address))
+        realm = server.add_realm("corp")
+        realm.add_user("ivan", IVAN)
+        realm.connect(t1, "corp")
+    t1.ctl("sso", "update", "--provider", "corp")
+    company.follow(blocks(PAGE + "Allow device passwords")[0], "im1")
+    prepare, turn_off = blocks(PAGE + "Turn passwords off")
+    company.follow(adapted(prepare, {"rescue": "alice"}), "im1")
+    for name in ("im1", "t1"):
+        company.follow(turn_off, name)
+
+
 @functools.cache
 def site():
-    """alice has logged in to the web client at n1. Her devices use n2."""
-    n1, n2 = started.enter_context(contextlib.closing(Cluster(2))).nodes
-    n1.add_users("alice", "rescue")
-    n1.ctl("user", "update", "alice", "--mail", "alice@corp.test")
-    n1.ctl("user", "link", "alice", "rescue")
-    tokens.enable(n1)
-    n1.ctl("oauthclient", "add", chat.CLIENT_ID, "--redirect-uri", chat.url(n1.address))
-    realm = started.enter_context(keycloak.Keycloak(n1.pki)).add_realm("corp")
-    realm.add_user("alice", "alice@corp.test")
-    realm.connect(n1, "corp")
-    n1.ctl("setting", "set", "auth.device_passwords", 10)
-    n1.ctl(
-        "sso",
-        "update",
-        "--provider",
-        "corp",
-        "--only",
-        "--recovery-user",
-        "rescue",
-        "--accept-lockouts",
-    )
-    browser = started.enter_context(contextlib.closing(Browser()))
-    page = browser.open_url(chat.url(n1.address))
-    page.enter("#address", ALICE)
-    keycloak.log_in(page, "alice")
+    """ivan has logged in to the web client at im1. judy's session is older than the rule."""
+    company = started.enter_context(Company("witness"))
+    colleague = company.client("slixmpp", "judy")
+    turn_passwords_off(company)
+    browser = started.enter_context(contextlib.closing(Browser(company["you"].inside)))
+    page = browser.open_url(chat.url(host("im1")))
+    page.enter("#address", IVAN)
+    keycloak.log_in(page, "ivan")
     page.see(chat.READY, "")
     chat.choose(page, "#me", "Settings")
     page.see("dialog", "Your password is managed by your organization")
-    return types.SimpleNamespace(
-        n1=n1, n2=n2, page=page, browser=browser, colleague=signed_in(n1, "rescue")
-    )
+    return types.SimpleNamespace(company=company, page=page, browser=browser, colleague=colleague)
+
+
+def ctl(*arguments):
+    return site().company["im1"].ctl(*arguments)
 
 
 def make(label, protocol="xmpp"):
@@ -79,7 +83,7 @@ def make(label, protocol="xmpp"):
     page.click("dialog button:text-is('Done')")
     page.see(SECTION, label)
     expect(password not in page.evaluate("document.body.innerHTML") + str(chat.stored(page)))
-    site().n2.ctl("domain", "list", "--consistent")
+    site().company["im2"].ctl("domain", "list", "--consistent")
     return password
 
 
@@ -90,7 +94,7 @@ def sign_in_again():
     chat.choose(page, "#me", "Settings")
     page.click(f"{SECTION} button:text-is('New device password')")
     page.click("dialog [type=submit]:text-is('Sign in again')")
-    page.enter("#address", ALICE)
+    page.enter("#address", IVAN)
     page.see(f"#kc-login, {chat.READY}", "")
     if page.evaluate("!!document.querySelector('#kc-login')"):
         page.type("#password", keycloak.PASSWORD)
@@ -109,7 +113,7 @@ def revoke(label):
 def resources():
     return {
         one["resource"]
-        for one in ctl_json(site().n1, "session", "list", "alice").get("sessions", [])
+        for one in ctl_json(site().company["im1"], "session", "list", IVAN).get("sessions", [])
         if one.get("isOnline")
     }
 
@@ -118,21 +122,21 @@ class Dino:
     """Dino makes its tables at its first start; an account is then a row."""
 
     def __init__(self, password):
-        desk = started.enter_context(contextlib.closing(Desk(site().n2)))
-        self.path = desk.home("alice") / ".local/share/dino/dino.db"
-        first = desk.run("alice", "dino-im")
+        desk = started.enter_context(contextlib.closing(Desk()))
+        self.path = desk.home("ivan") / ".local/share/dino/dino.db"
+        first = desk.run("ivan", "dino-im")
         wait_for("Dino's window", lambda: desk.windows("Dino"), LIMIT_S)
         first.terminate()
         first.wait(LIMIT_S)
         self.ask(
             "INSERT INTO account (bare_jid, resourcepart, password, alias, enabled) "
-            "VALUES (?, 'dino', ?, 'Alice', 1)",
-            ALICE,
+            "VALUES (?, 'dino', ?, 'Ivan', 1)",
+            IVAN,
             password,
         )
-        for path in desk.home("alice").rglob("*"):
+        for path in desk.home("ivan").rglob("*"):
             os.chown(path, NOBODY, NOBODY)
-        desk.run("alice", "dino-im")
+        desk.run("ivan", "dino-im")
         wait_for("Dino's session", lambda: "dino" in resources(), LIMIT_S)
 
     def ask(self, sql, *values):
@@ -148,53 +152,46 @@ class Dino:
 
 
 def send_xmpp(password, text):
-    n2 = site().n2
-    return (
-        subprocess.run(
-            [
-                "timeout",
-                "60",
-                "go-sendxmpp",
-                "-u",
-                ALICE,
-                "-p",
-                password,
-                "-j",
-                f"{n2.address}:5222",
-                "-n",
-                RESCUE,
-            ],
-            input=text,
-            text=True,
-            capture_output=True,
-            check=False,
-            env={**os.environ, "HOME": str(n2.folder), "XDG_DATA_HOME": str(n2.folder)},
-        ).returncode
-        == 0
+    machine = site().company["you"]
+    command = ["timeout", "60", "go-sendxmpp", "-u", IVAN, "-p", password, JUDY]
+    done = subprocess.run(
+        command, input=text, text=True, capture_output=True, check=False, env=machine.environment
     )
+    return done.returncode == 0
+
+
+def revoke_in_console(label):
+    with site().browser.open_url(f"https://{host('im2')}:9443/") as console:
+        log_in(console, "alice", ADMIN_PASSWORD)
+        console.see("nav", "")
+        console.evaluate(f"void (location.hash = '/user/{IVAN}')")
+        console.click(f"tr:has-text('{label}') button:text-is('Revoke')")
+        console.click("dialog [type=submit]")
+        console.gone(f"tr:has-text('{label}')", "")
 
 
 @case
 def one_login_serves_every_device_until_it_ends():
     s = site()
-    with s.page:
+    company = s.company
+    with s.page, company["you"].entered():
         dino, script = Dino(make("Laptop")), make("Cron job")
-        phone = started.enter_context(
-            contextlib.closing(
-                Baresip("alice", "rescue", s.n2.address, "tcp", make("Softphone", "sip"))
-            )
+        options = {"domain": STAFF_DOMAIN, "address": ADDRESSES["you"]}
+        phone = Baresip(
+            "ivan", "judy", ADDRESSES["im2"], "tls", password=make("Softphone", "sip"), **options
         )
+        started.callback(phone.close)
         phone.go_online()
-        s.colleague.message(ALICE, "to all devices")
+        s.colleague.send(IVAN, "to all devices")
         dino.wait_message("to all devices")
         phone.expect("the message", lambda: phone.has_message("to all devices"))
         phone.say("from the softphone")
-        s.colleague.wait_message("from the softphone")
+        s.colleague.wait_message(IVAN, "from the softphone")
         expect(send_xmpp(script, "from the script"))
-        s.colleague.wait_message("from the script")
-        expect(not send_xmpp(PASSWORD.format("alice"), "by her own password"))
+        s.colleague.wait_message(IVAN, "from the script")
+        expect(not send_xmpp(company.people["ivan"].password, "by his LDAP password"))
 
-        s.n1.ctl("oauth", "revoke", "alice")  # the page's login now counts as an old one
+        ctl("oauth", "revoke", IVAN)  # the page's login now counts as an old one
         sign_in_again()
         make("Tablet")
 
@@ -202,25 +199,21 @@ def one_login_serves_every_device_until_it_ends():
         wait_for("the end of Dino's session", lambda: "dino" not in resources(), END_S)
         chat.look(s.page, "device-passwords", SECTION, "Softphone")
         phone.say("still here")
-        s.colleague.wait_message("still here")
+        s.colleague.wait_message(IVAN, "still here")
         expect(send_xmpp(script, "so am I"))
 
-        with s.browser.open(s.n1) as console:
-            console.evaluate(f"void (location.hash = '/user/{ALICE}')")
-            console.click("tr:has-text('Cron job') button:text-is('Revoke')")
-            console.click("dialog [type=submit]")
-            console.gone("tr:has-text('Cron job')", "")
+        revoke_in_console("Cron job")
         wait_for("the refusal", lambda: not send_xmpp(script, "revoked by the help desk"), END_S)
 
-        s.n1.ctl("user", "disable", "alice")
+        ctl("user", "disable", IVAN)
         wait_for(
             "the end of all sessions",
-            lambda: not resources() and not records(s.n2, "registrations"),
+            lambda: not resources() and not records(company["im2"], "registrations"),
             END_S,
         )
         s.page.see("#address", "")
-        s.n1.ctl("user", "enable", "alice")
-        expect(not ctl_json(s.n1, "device-password", "list", "alice").get("devicePasswords"))
+        ctl("user", "enable", IVAN)
+        expect(not ctl_json(company["im1"], "device-password", "list", IVAN).get("devicePasswords"))
 
 
 if __name__ == "__main__":

@@ -23,7 +23,7 @@ ADDRESSES = {
     **{name: f"{INSIDE}{number}" for name, number in {
         "edge": 5, "im1": 11, "im2": 12, "im3": 13, "t1": 21, "t2": 22, "t3": 24, "t4": 25,
         "eu1": 41, "ldap1": 50, "ldap2": 50, "dns": 53, "www": 80, "partner": 90, "you": 100,
-        "turn": 60, "w1": 31,
+        "turn": 60, "w1": 31, "keycloak": 70,
     }.items()},
     "publicdns": f"{OUTSIDE}53", "outside": f"{OUTSIDE}100",
 }

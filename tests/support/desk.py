@@ -24,7 +24,8 @@ exec setpriv --reuid "$2" --regid "$2" --clear-groups "${@:3}" """
 
 
 class Desk:
-    def __init__(self, server):
+    def __init__(self, server=None):
+        """Without a server, it uses the machine's own DNS server and authorities."""
         missing = [p for p in PROGRAMS if not shutil.which(p)]
         if missing or os.geteuid():
             raise Skip(f"as root, install {' '.join(missing) or 'nothing more'}: "
@@ -32,6 +33,14 @@ class Desk:
         self.folder = Path(tempfile.mkdtemp(prefix="presenced-desk-"))
         self.folder.chmod(0o755)
         self.processes = []
+        if server:
+            self.point_at(server)
+        else:
+            for file in ("/etc/resolv.conf", "/etc/ssl/certs/ca-certificates.crt"):
+                shutil.copy(file, self.folder)
+        self.screen = self.start_screen()
+
+    def point_at(self, server):
         (self.folder / "resolv.conf").write_text(f"nameserver {server.address}\n")
         trusted = Path("/etc/ssl/certs/ca-certificates.crt").read_text()
         (self.folder / "ca-certificates.crt").write_text(
@@ -40,7 +49,6 @@ class Desk:
                    "--no-hosts", "--user=root", "--pid-file=", "--bind-interfaces",
                    f"--listen-address={server.address}", f"--address=/{DOMAIN}/{server.address}",
                    f"--srv-host=_xmpp-client._tcp.{DOMAIN},{DOMAIN},5222")
-        self.screen = self.start_screen()
 
     def spawn(self, *command, **options):
         with open(self.folder / "log", "ab") as log:

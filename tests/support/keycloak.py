@@ -77,9 +77,9 @@ class Keycloak(contextlib.ExitStack):
     """pki: the folder of the CA that signs its certificate, and that it trusts for back-channel
     logout. A kept server has a CA of its own; `pki` is the folder in use."""
 
-    def __init__(self, pki):
+    def __init__(self, pki, address=None):
         super().__init__()
-        kept = os.environ.get("PRESENCED_KEYCLOAK")
+        kept = None if address else os.environ.get("PRESENCED_KEYCLOAK")
         self.pki = pathlib.Path(kept or pki)
         self.session = self.enter_context(requests.Session())
         self.session.trust_env, self.session.verify = False, str(self.pki / "ca.pem")
@@ -88,7 +88,7 @@ class Keycloak(contextlib.ExitStack):
             return
         with contextlib.ExitStack() as on_failure:
             on_failure.push(self)
-            self.start(free_address())
+            self.start(address or free_address())
             on_failure.pop_all()
 
     def start(self, address):

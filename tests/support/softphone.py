@@ -17,13 +17,16 @@ LIMIT_S = 40
 
 
 class Client:
-    """A program with a home folder and a log."""
+    """A program with a home folder and a log. address: its own."""
 
-    def __init__(self, user, contact, first_hop, transport, password=None):
-        self.password = password or SIP_PASSWORD.format(user)
+    def __init__(
+        self, user, contact, first_hop, transport, *, password=None, domain=DOMAIN, address=None
+    ):
+        self.password, self.domain = password or SIP_PASSWORD.format(user), domain
         self.folder = pathlib.Path(tempfile.mkdtemp(prefix="sip-client-"))
-        self.address, self.contact = free_address(), f"sip:{contact}@{DOMAIN}"
-        command = self.configure(user, f"sip:{first_hop}:5060;transport={transport}", transport)
+        self.address, self.contact = address or free_address(), f"sip:{contact}@{domain}"
+        port = 5061 if transport == "tls" else 5060
+        command = self.configure(user, f"sip:{first_hop}:{port};transport={transport}", transport)
         with open(self.folder / "log", "wb") as log:
             self.process = subprocess.Popen(
                 ["stdbuf", "-oL", *command],
@@ -68,7 +71,7 @@ class Baresip(Client):
             + "".join(f"{module}.so\n" for module in modules)
         )
         (self.folder / "accounts").write_text(
-            f'<sip:{user}@{DOMAIN}>;auth_pass={self.password};outbound="{outbound}";'
+            f'<sip:{user}@{self.domain}>;auth_pass={self.password};outbound="{outbound}";'
             "regint=600;pubint=600\n"
         )
         (self.folder / "contacts").write_text(f"<{self.contact}>;presence=p2p\n")
