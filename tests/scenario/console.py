@@ -256,7 +256,8 @@ def a_token_is_issued_and_revoked():
         headers = {"Authorization": f"Bearer {token}"}
         page.press("dialog", "Copy")
         expect(page.evaluate("navigator.clipboard.readText()") == token, "it was not copied")
-        (issued,) = ctl_json(node(), "apitoken", "list")["credentials"]
+        listed = ctl_json(node(), "apitoken", "list")["credentials"]
+        (issued,) = (one for one in listed if one["holder"] == "grafana")
         expect(round((int(issued["expiresUs"]) - int(issued["createdUs"])) / 864e8) == 2, issued)
         page.press("dialog", "Close")
         expect(get("/v1/nodes", is_admin=False, headers=headers).ok, "the token does not work")
