@@ -170,7 +170,7 @@ int oauth_keys_export(const struct statedb_view *view, struct strbuf *out)
 
 static void keys_stage_one(struct object_batch *batch, const struct jwt_key *key,
                            enum oauth_key_role role, struct span cluster,
-                           enum oauth_keys_login login)
+                           enum oauth_keys_login login, uint64_t created_us)
 {
     CLEANUP(strbuf_wipe) struct strbuf jwk = {0};
     Admin__TokenKey row = ADMIN__TOKEN_KEY__INIT;
@@ -180,14 +180,14 @@ static void keys_stage_one(struct object_batch *batch, const struct jwt_key *key
     row.cluster = arena_text(&batch->arena, cluster);
     row.role = role;
     row.issuer_login = login;
-    row.created_us = monoclock_wall_us();
+    row.created_us = created_us;
     (void)object_batch_put(batch, &kinds_oauth_key, &row, OBJECT_BATCH_PUT);
 }
 
 void oauth_keys_stage_add(struct object_batch *batch, const struct jwt_key *key,
                           enum oauth_key_role role, struct span cluster)
 {
-    keys_stage_one(batch, key, role, cluster, OAUTH_KEYS_LOGIN_UNKNOWN);
+    keys_stage_one(batch, key, role, cluster, OAUTH_KEYS_LOGIN_UNKNOWN, monoclock_wall_us());
 }
 
 static const Admin__TokenKey *keys_in_list(const struct oauth_key_list *list, const char *id)
@@ -218,7 +218,7 @@ static int keys_stage_set(const struct statedb_view *view, struct span cluster,
             keys_stage_one(batch, keys[i],
                            keys[i]->use == JWT_KEY_SIGNING ? OAUTH_KEY_SIGNING
                                                            : OAUTH_KEY_ENCRYPTION,
-                           cluster, login);
+                           cluster, login, row ? row->created_us : monoclock_wall_us());
     }
     for (size_t i = 0; i < stored.count; i++) {
         const char *id = stored.rows[i]->name;
