@@ -10,10 +10,12 @@
 #include "admin/access/factor_api.h"
 #include "admin/access/factor_check.h"
 #include "admin/bulk/bulk_module.h"
+#include "admin/compliance/admin_file.h"
 #include "admin/compliance/admin_retention.h"
 #include "admin/compliance/compliance_search.h"
 #include "admin/compliance/compliance_work.h"
 #include "admin/compliance/export_api.h"
+#include "admin/compliance/file_check.h"
 #include "admin/console/event_stream.h"
 #include "admin/events/event_api.h"
 #include "admin/events/presence_api.h"
@@ -112,6 +114,8 @@ static const struct services_module *const modules[] = {
     &admin_retention_module,
     &admin_room_module,
     &room_check_module,
+    &admin_file_module,
+    &file_check_module,
     &admin_sessions_module,
     &admin_device_password_module,
     &admin_setting_module,

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Upload expiry job: deletes files that have expired (read_expiry.h), those of erased users,
- * and the remains of interrupted uploads. It spares the files of the compliance record and of
- * archives on hold. Each node cleans its own file store (cluster/transfer/file_store.h).
+/* Upload expiry job: deletes files that have expired (read_expiry.h), erased ones
+ * (read_upload.h), and the remains of interrupted uploads. It spares the files of the
+ * compliance record and of archives on hold. Each node cleans its own file store
+ * (cluster/transfer/file_store.h).
  *
  * Threads: the loop it is opened on; disk access runs on a file thread. */
 #pragma once

@@ -24,6 +24,7 @@
 #include "node/xmpp/core/upload_config.h"
 #include "node/xmpp/core/xmpp_metrics.h"
 #include "node/xmpp/web/bosh.h"
+#include "node/xmpp/web/upload_scan.h"
 #include "replication/read/read.h"
 #include "replication/replica.h"
 
@@ -256,6 +257,7 @@ int worker_set_open(struct worker_set *workers, const char *domain, struct strbu
         .replica = workers->config.replica,
         .file_service =
             workers->config.cluster ? cluster_files(workers->config.cluster) : NULL};
+    upload_scan_register_metrics();
     workers->bosh_shared = bosh_shared_new(workers->loops, workers->count);
     rc = im_new(&im, &workers->im);
     for (unsigned i = 0; i < workers->count && rc == 0; i++)

@@ -320,8 +320,10 @@ bool compliance_query_matches(const struct compliance_query *q, const recorded_m
         return false;
     if (c->n_users == 0)
         return true;
-    if (m->n_files > 0 && compliance_query_is_transfer(m)) /* a download has no user */
-        return c->n_with == 0 && compliance_query_is_among(users, m->files[0]->uploader, index);
+    if (m->n_files > 0 && compliance_query_is_transfer(m))
+        return c->n_with == 0 &&
+               (compliance_query_is_among(users, m->files[0]->uploader, index) ||
+                (m->from[0] && compliance_query_is_among(users, m->from, index)));
     return (compliance_query_is_among(users, m->from, index) &&
             (c->n_with == 0 || query_is_received(with, m, index))) ||
            (query_is_received(users, m, index) &&

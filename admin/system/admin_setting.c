@@ -17,6 +17,7 @@
 #include "proto/auth/address.h"
 #include "proto/auth/turn_server.h"
 #include "proto/auth/verifier_record.h"
+#include "proto/http/icap.h"
 #include "proto/http/url_place.h"
 #include "replication/raft/command.h"
 #include "replication/raft/level.h"
@@ -183,6 +184,12 @@ static bool setting_is_https(struct span word)
     return span_has_prefix(word, SPAN("https://"));
 }
 
+static bool setting_is_extension(struct span word)
+{
+    return word.size > (word.ptr[0] == '.') && word.ptr[word.size - 1] != '.' &&
+           strcspn(word.ptr, "*?/\\;") >= word.size;
+}
+
 static bool setting_is_host(struct span word)
 {
     static const char allowed[] = "abcdefghijklmnopqrstuvwxyz0123456789-.:[]";
@@ -215,6 +222,7 @@ static const struct setting_list {
     {"federation.allow", setting_is_domain, "domain; write example.com"},
     {"federation.deny", setting_is_domain, "domain; write example.com"},
     {"upload.url", setting_is_https, "URL; it must start with https://"},
+    {"upload.refused_extensions", setting_is_extension, "extension; write exe or tar.gz"},
     {"contact.", setting_is_uri, "URI; write mailto:admin@example.com"},
     {"calls.services", setting_is_service, "service; write turn:turn.example:3478"},
     {"sip.contact_host", setting_is_host,
@@ -230,6 +238,12 @@ static bool setting_is_meant(const struct settings_key *key, const char *value,
         if (fault)
             strbuf_printf(why, "\"%.80s\" is not a valid public URL: %s", value, fault);
         return !fault;
+    }
+    if (strcmp(key->name, "upload.scanner") == 0 &&
+        !icap_parse_url(span_text(value), &(struct url_place){0})) {
+        strbuf_printf(why, "\"%.80s\" is not an ICAP service; write icap://HOST[:PORT]/SERVICE",
+                      value);
+        return false;
     }
     for (size_t i = 0; i < COUNT_OF(setting_lists); i++) {
         const struct setting_list *kind = &setting_lists[i];

@@ -5,9 +5,11 @@
 #include <inttypes.h>
 #include <math.h>
 #include <stdio.h>
+#include <sys/stat.h>
 
 #include "admin/system/disk_forecast.h"
 #include "base/event/loop.h"
+#include "base/sys/block_device.h"
 #include "base/sys/log.h"
 #include "base/sys/metric.h"
 #include "base/sys/monoclock.h"
@@ -138,6 +140,20 @@ static void disk_check(struct check_report *check)
                          disk_forecast_growth(&m->history) / (1 << 20));
 }
 
+/* It always passes, because a hypervisor or a cloud may encrypt the disk unseen. */
+static void disk_check_encryption(struct check_report *c)
+{
+    static const char *const texts[] = {
+        [BLOCK_DEVICE_UNKNOWN] = "whether data_dir is on an encrypted device is not known",
+        [BLOCK_DEVICE_PLAIN] = "data_dir is not on a device that this system encrypts",
+        [BLOCK_DEVICE_ENCRYPTED] = "data_dir is on an encrypted device"};
+    struct stat directory;
+
+    if (stat(c->services->node->data_dir, &directory) == 0)
+        check_report_add(c, "disk.encryption", CHECK_REPORT_PASS, NULL, "%s",
+                         texts[block_device_encryption("/sys", directory.st_dev)]);
+}
+
 static void *disk_open(struct services_context *services)
 {
     struct disk_monitor *m = mem_zeroed(1, sizeof(*m));
@@ -161,7 +177,8 @@ static void disk_close(void *state)
     wheel_cancel(loop_wheel(m->services->loop), &m->timer);
 }
 
-static const struct check_report_family disk_checks[] = {{"disk", disk_check, true}};
+static const struct check_report_family disk_checks[] = {
+    {"disk", disk_check, true}, {"disk", disk_check_encryption, false}};
 
 const struct services_module disk_monitor_module = {
     SERVICES_CHECKS(disk_checks), .open = disk_open, .close = disk_close, .free = free};

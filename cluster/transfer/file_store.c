@@ -341,6 +341,14 @@ int file_store_write(const struct file_store_draft *draft, uint64_t offset, stru
     return file_store_write_at(draft->fd, FILE_STORE_LABEL_SIZE + offset, bytes);
 }
 
+int file_store_read_draft(const struct file_store_draft *draft, uint64_t offset, void *bytes,
+                          size_t size)
+{
+    const ssize_t got = pread(draft->fd, bytes, size, (off_t)(FILE_STORE_LABEL_SIZE + offset));
+
+    return got < 0 ? -errno : (size_t)got == size ? 0 : ERR_STORAGE;
+}
+
 void file_store_drop(struct file_store_draft *draft)
 {
     if (!draft->is_open)

@@ -71,6 +71,9 @@ int file_store_create_copy(const char *data_dir, struct span id,
                            struct file_store_draft *ret_draft);
 /* offset: in the file, without its label. */
 int file_store_write(const struct file_store_draft *draft, uint64_t offset, struct span bytes);
+/* Reads exactly `size` bytes that were written. Returns 0, ERR_STORAGE or -errno. */
+int file_store_read_draft(const struct file_store_draft *draft, uint64_t offset, void *bytes,
+                          size_t size);
 /* Makes the file visible and durable, and then deletes a damaged copy. Releases the draft even
  * on failure. ERR_CORRUPT: a copy does not match its checksum. */
 int file_store_finish(struct file_store_draft *draft);

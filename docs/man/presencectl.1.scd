@@ -271,6 +271,12 @@ verbs, _COMMAND_ *--help* a command's options, and *--help-all* every command.
 	Send a chat message from the cluster's domain. For an hour, no recipient gets a second
 	message with the same _ID_. The exit status is 1 if any recipient was refused.
 
+*file list* [_LINK_|--user _USER_|--room _ROOM_|--removed]
+	List uploaded files, newest first.
+
+*file remove* _LINK_ [--erase] [--yes], *file restore* _LINK_
+	End the downloads of a file, or bring it back during the grace period. _LINK_ is its URL or ID.
+
 *trace* _USER_|_STANZA-ID_
 	Show where messages are (inbox, archives, acknowledged by which client) and the nodes'
 	recent delivery decisions. The ID is that of XEP-0359.

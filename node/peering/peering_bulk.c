@@ -30,7 +30,8 @@ static bool bulk_next_erasure(struct bulk_choice *c)
 {
     c->change->step = STORE__PEER_CHANGE__STEP__SCAN;
     c->change->is_erasure_scan = true;
-    return read_peer_has_features(c->peer) && read_peer_serves(c->peer, c->domain) &&
+    return read_peer_has_features(c->peer) &&
+           (read_peer_serves(c->peer, c->domain) || read_peer_has_private_files(c->peer)) &&
            read_peer_comparison(c->view, c->peer->id, c->arena)->erased !=
                read_upload_erasure(c->view);
 }

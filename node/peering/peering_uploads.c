@@ -7,6 +7,7 @@
 #include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
+#include "cluster/services/config/cluster_settings.h"
 #include "cluster/transfer/file_service.h"
 #include "node/xmpp/web/upload_put.h"
 #include "presenced/peering/v1/files.pb-c.h"
@@ -46,12 +47,30 @@ static void uploads_answer(int rc, void *arg)
 
 static void uploads_check_next(struct upload_peers_ask *ask);
 
+static int uploads_state_rc(struct span body)
+{
+    Peering__UploadedFileState *state =
+        peering__uploaded_file_state__unpack(NULL, body.size, (const uint8_t *)body.ptr);
+    const int rc = !state               ? ERR_PROTOCOL
+                   : state->is_removed  ? ERR_REMOVED
+                   : state->is_withheld ? ERR_DENIED
+                                        : 0;
+
+    peering__uploaded_file_state__free_unpacked(state, NULL);
+    return rc;
+}
+
 static void uploads_checked(const struct node_call_answer *answer, void *arg)
 {
     struct upload_peers_ask *ask = arg;
+    const bool is_slot = ask->op == UPLOAD_PEERS_CHECK_SLOT;
 
     if (answer->status == RPC_STATUS_OK) {
-        uploads_answer(0, ask);
+        uploads_answer(is_slot ? 0 : uploads_state_rc(answer->body), ask);
+        return;
+    }
+    if (is_slot && answer->status == RPC_STATUS_FAILED_PRECONDITION) {
+        uploads_answer(ERR_DENIED, ask);
         return;
     }
     if (file_pull_is_unanswered(answer->status))
@@ -69,6 +88,13 @@ static void uploads_check_next(struct upload_peers_ask *ask)
     char id[FILE_STORE_ID_SIZE + 1] = "";
 
     memcpy(id, ask->id, sizeof(ask->id));
+    if (ask->op == UPLOAD_PEERS_CHECK_FILE) {
+        Peering__UploadedFile file = PEERING__UPLOADED_FILE__INIT;
+        file.id = id;
+        peering_calls_start(uploads->calls, ask->peers[ask->at], PEERING_UPLOADS_CHECK_FILE,
+                            &file.base, UPLOADS_CHECK_MS, uploads_checked, ask);
+        return;
+    }
     slot.id = id;
     slot.size = ask->label.size;
     slot.type = (ProtobufCBinaryData){ask->type.size, UNCONST(ask->type.ptr)};
@@ -97,7 +123,7 @@ void peering_uploads_ask(struct peering_uploads *uploads, struct upload_peers_as
     ask->service = uploads;
     ask->rc = ERR_NOT_FOUND;
     peering_context_hold(uploads->calls->context);
-    if (ask->op == UPLOAD_PEERS_CHECK_SLOT) {
+    if (ask->op == UPLOAD_PEERS_CHECK_SLOT || ask->op == UPLOAD_PEERS_CHECK_FILE) {
         uploads_check_next(ask);
     } else if (ask->op == UPLOAD_PEERS_COPY) {
         const Link__FileLabel label = file_service_pack_label(id, &ask->label);
@@ -237,6 +263,37 @@ static void uploads_opened(uv_work_t *work, int status)
         uploads_end(job, job->rc);
 }
 
+/* Whether the caller lacks a rule that this cluster has for downloads, or for uploads too. */
+static bool uploads_is_lax(const struct peering_uploads *uploads, struct rpc_call *call,
+                           bool is_upload)
+{
+    const struct statedb_view *view = uploads->calls->context->view;
+    const Store__PeerRow *peer = read_peer(view, call->caller.node_id, &call->arena);
+    struct cluster_settings settings;
+
+    cluster_settings_get(&settings, view);
+    return (settings.has_private_files && !read_peer_has_private_files(peer)) ||
+           (is_upload && settings.scanner.url[0] && !read_peer_scans_files(peer));
+}
+
+static void uploads_check_file(const struct peering_uploads *uploads, struct rpc_call *call,
+                               const Peering__UploadedFile *asked)
+{
+    const struct statedb_view *view = uploads->calls->context->view;
+    Peering__UploadedFileState state = PEERING__UPLOADED_FILE_STATE__INIT;
+    READ_OWNED Store__UploadRow *row = NULL;
+
+    if (file_store_is_id(span_text(asked->id)))
+        (void)read_upload(view, span_text(asked->id), &row);
+    if (!read_upload_is_own(row)) {
+        rpc_call_fail(call, RPC_STATUS_NOT_FOUND, NULL, "there is no record of this upload");
+        return;
+    }
+    state.is_removed = !read_upload_is_served(read_upload_state_of(view, row));
+    state.is_withheld = uploads_is_lax(uploads, call, false);
+    rpc_call_finish(call, &state.base);
+}
+
 static void uploads_check_slot(const struct peering_uploads *uploads, struct rpc_call *call,
                                const Peering__UploadSlot *asked)
 {
@@ -245,17 +302,20 @@ static void uploads_check_slot(const struct peering_uploads *uploads, struct rpc
                                .size = asked->size,
                                .type = span_of(asked->type.data, asked->type.len)};
 
-    if (upload_put_is_allowed(uploads->place, span_of(asked->query.data, asked->query.len),
-                              &slot))
-        rpc_call_finish(call, &checked.base);
-    else
+    if (!upload_put_is_allowed(uploads->place, span_of(asked->query.data, asked->query.len),
+                               &slot))
         rpc_call_fail(call, RPC_STATUS_PERMISSION_DENIED, NULL,
                       "the slot is not this cluster's, or has expired");
+    else if (uploads_is_lax(uploads, call, true))
+        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, NULL,
+                      "the caller lacks this cluster's upload.scanner or upload.private");
+    else
+        rpc_call_finish(call, &checked.base);
 }
 
 static bool uploads_shares_domain(const struct peering_uploads *uploads, uint64_t peer)
 {
-    struct upload_peers_ask found = {.count = 0};
+    struct upload_peers_ask found = {.op = UPLOAD_PEERS_COPY};
 
     (void)upload_peers_find(uploads->place, &found);
     for (size_t i = 0; i < found.count; i++)
@@ -277,6 +337,10 @@ void peering_uploads_handle(struct peering_uploads *uploads, struct rpc_call *ca
         uploads_check_slot(uploads, call, RPC_CALL_REQUEST(call, Peering__UploadSlot));
         return;
     }
+    if (request->descriptor == &peering__uploaded_file__descriptor) {
+        uploads_check_file(uploads, call, RPC_CALL_REQUEST(call, Peering__UploadedFile));
+        return;
+    }
     struct uploads_job job = {.uploads = uploads,
                               .call = call,
                               .is_copy = request->descriptor == &link__file_label__descriptor};
@@ -289,9 +353,12 @@ void peering_uploads_handle(struct peering_uploads *uploads, struct rpc_call *ca
         (label && file_service_label(label, &job.wanted) < 0)) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL,
                       "the file's id or label is invalid");
-    } else if (read_upload_state(uploads->calls->context->view, span_text(id)) ==
-               READ_UPLOAD_ERASED) {
+    } else if (!read_upload_is_served(
+                   read_upload_state(uploads->calls->context->view, span_text(id)))) {
         rpc_call_fail(call, RPC_STATUS_NOT_FOUND, NULL, "there is no such file");
+    } else if (uploads_is_lax(uploads, call, job.is_copy)) {
+        rpc_call_fail(call, RPC_STATUS_PERMISSION_DENIED, NULL,
+                      "the caller lacks this cluster's upload.scanner or upload.private");
     } else if (uploads->job_count == PEERING_UPLOADS_JOBS_MAX) {
         rpc_call_fail(call, RPC_STATUS_RESOURCE_EXHAUSTED, NULL, "too many transfers");
     } else {

@@ -2,7 +2,8 @@
 /* Uploaded files of peer clusters that share a domain: both sides of UploadService
  * (files.proto).
  *
- * A cluster that lacks a requested file reads it from a peer, and keeps the copy. It accepts an
+ * A cluster that lacks a requested file reads it from a peer, and keeps the copy. It asks that
+ * peer before each download whether the file has been removed. It accepts an
  * upload into a peer's slot once that peer has checked the slot, and the peer then reads the
  * file, so that each cluster holds the files of its own users.
  *
@@ -14,6 +15,7 @@
 #include "node/xmpp/web/upload_peers.h"
 
 #define PEERING_UPLOADS_READ       "/presenced.peering.v1.UploadService/Read"
+#define PEERING_UPLOADS_CHECK_FILE "/presenced.peering.v1.UploadService/CheckFile"
 #define PEERING_UPLOADS_CHECK_SLOT "/presenced.peering.v1.UploadService/CheckSlot"
 #define PEERING_UPLOADS_COPY       "/presenced.peering.v1.UploadService/Copy"
 
@@ -34,6 +36,6 @@ void peering_uploads_init(struct peering_uploads *uploads, struct peering_calls 
 /* Carries out a request of this node, and answers it. */
 void peering_uploads_ask(struct peering_uploads *uploads, struct upload_peers_ask *ask);
 
-/* Answers a peer's call of one of the three methods, which the request's type tells apart. */
+/* Answers a peer's call of one of the methods, which the request's type tells apart. */
 void peering_uploads_handle(struct peering_uploads *uploads, struct rpc_call *call,
                             const ProtobufCMessage *request);

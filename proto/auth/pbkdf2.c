@@ -10,7 +10,9 @@
 #include <openssl/crypto.h>
 #include <openssl/evp.h>
 #include <openssl/hmac.h>
+#include <openssl/provider.h>
 #include <openssl/sha.h>
+#include <stdlib.h>
 
 #include "proto/auth/pbkdf2_lanes.h"
 
@@ -161,12 +163,24 @@ static void pbkdf2_begin(const struct pbkdf2_kind *kind, struct span password, s
     OPENSSL_cleanse(key, sizeof(key));
 }
 
+bool pbkdf2_is_fips(void)
+{
+    return OSSL_PROVIDER_available(NULL, "fips") == 1;
+}
+
 void pbkdf2_derive(enum pbkdf2_hash hash, struct span password, struct span salt,
                    uint32_t iterations, uint8_t *out)
 {
     const struct pbkdf2_kind *kind = &pbkdf2_kinds[hash];
     struct pbkdf2_lane lane;
     assert(iterations >= 1);
+    if (pbkdf2_is_fips()) {
+        if (PKCS5_PBKDF2_HMAC(password.size ? password.ptr : "", (int)password.size,
+                              (const uint8_t *)salt.ptr, (int)salt.size, (int)iterations,
+                              kind->md(), (int)kind->size, out) != 1)
+            abort(); /* any other result could match a wrong password */
+        return;
+    }
     pbkdf2_begin(kind, password, salt, &lane);
     pbkdf2_iterate(kind, &lane, iterations);
     memcpy(out, lane.sum, kind->size);
@@ -190,7 +204,7 @@ static void pbkdf2_derive_in_lanes(enum pbkdf2_hash hash, const struct pbkdf2_as
 void pbkdf2_derive_many(enum pbkdf2_hash hash, const struct pbkdf2_ask *asks, size_t count,
                         uint32_t iterations)
 {
-    const size_t width = pbkdf2_lanes_width(hash);
+    const size_t width = pbkdf2_is_fips() ? 0 : pbkdf2_lanes_width(hash);
     size_t i = 0;
     /* Below three eighths of the lanes, the scalar code is faster. */
     while (width > 0 && (count - i) * 8 >= width * 3) {

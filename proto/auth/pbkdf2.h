@@ -16,6 +16,7 @@
  * Threads: any but a loop thread, because it deliberately takes milliseconds. */
 #pragma once
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -33,6 +34,9 @@ enum pbkdf2_hash {
 
 /* Output bytes of a hash: 20, 32, 64. */
 size_t pbkdf2_size(enum pbkdf2_hash hash);
+
+/* Whether OpenSSL's FIPS provider is active. OpenSSL's own PBKDF2 then does all hashing. */
+bool pbkdf2_is_fips(void);
 
 /* Writes pbkdf2_size(hash) bytes. iterations >= 1. */
 void pbkdf2_derive(enum pbkdf2_hash hash, struct span password, struct span salt,

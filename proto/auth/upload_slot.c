@@ -1,13 +1,19 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "proto/auth/upload_slot.h"
 
+#include <ctype.h>
 #include <openssl/crypto.h>
 #include <openssl/evp.h>
 #include <openssl/hmac.h>
+#include <stdlib.h>
+#include <strings.h>
 
+#include "base/net/cidr.h"
+#include "base/util/cleanup.h"
 #include "base/util/decimal.h"
 #include "base/util/err.h"
 #include "base/util/hex.h"
+#include "proto/http/http_params.h"
 
 enum { SLOT_DIGITS_MAX = 12 }; /* digits of a time; enough until the year 33658 */
 
@@ -125,4 +131,71 @@ bool upload_slot_allows(struct span query, struct upload_slot *slot, uint64_t no
     slot_sign(slot, SPAN(""), key, wanted); /* a slot requested without a type */
     is_right |= CRYPTO_memcmp(wanted, given.ptr, sizeof(wanted)) == 0;
     return is_right;
+}
+
+void upload_slot_ticket(struct span id, struct span user, const char *account, uint64_t until_s,
+                        const uint8_t key[UPLOAD_SLOT_KEY_SIZE], struct strbuf *out)
+{
+    CLEANUP(strbuf_done) struct strbuf text = {0};
+    uint8_t hash[UPLOAD_SLOT_KEY_SIZE];
+    char digits[2 * UPLOAD_SLOT_KEY_SIZE];
+
+    /* A slot's text begins with hexadecimal digits, so neither can pass for the other. */
+    strbuf_printf(&text, "ticket/%.*s/%llu/%s/%.*s", SPAN_ARG(id), (unsigned long long)until_s,
+                  account, SPAN_ARG(user));
+    HMAC(EVP_sha256(), key, UPLOAD_SLOT_KEY_SIZE, (const unsigned char *)text.data, text.size,
+         hash, NULL);
+    strbuf_printf(out, "until=%llu&user=", (unsigned long long)until_s);
+    http_params_encode(out, user);
+    strbuf_add_text(out, "&key=");
+    strbuf_add(out, hex_write(span_of(hash, sizeof(hash)), digits));
+}
+
+bool upload_slot_is_ticket(struct span query, struct span id, struct span user,
+                           const char *account, uint64_t now_s,
+                           const uint8_t key[UPLOAD_SLOT_KEY_SIZE])
+{
+    CLEANUP(strbuf_done) struct strbuf right = {0};
+    const struct span until = span_first(query, span_index(query, '&'));
+    uint64_t until_s = 0;
+
+    if (decimal_u64(span_from(until, strlen("until=")), &until_s) < 0 || until_s < now_s)
+        return false;
+    upload_slot_ticket(id, user, account, until_s, key, &right);
+    return right.size == query.size && CRYPTO_memcmp(right.data, query.ptr, query.size) == 0;
+}
+
+/* Unlike http_params_decode(), it goes on after a bad escape, as browsers do. */
+struct span upload_slot_name(struct span path, struct arena *arena)
+{
+    CLEANUP(strbuf_done) struct strbuf name = {0};
+
+    path = span_from(path, strlen(UPLOAD_SLOT_PATH) + UPLOAD_SLOT_ID_SIZE + 1);
+    for (size_t i = 0; i < path.size; i++) {
+        const bool is_escape = path.ptr[i] == '%' && i + 2 < path.size &&
+                               isxdigit((unsigned char)path.ptr[i + 1]) &&
+                               isxdigit((unsigned char)path.ptr[i + 2]);
+        if (!is_escape) {
+            strbuf_add_byte(&name, path.ptr[i]);
+            continue;
+        }
+        const char digits[] = {path.ptr[i + 1], path.ptr[i + 2], '\0'};
+        strbuf_add_byte(&name, (char)strtol(digits, NULL, 16));
+        i += 2;
+    }
+    return arena_copy(arena, strbuf_span(&name));
+}
+
+struct span upload_slot_extension(struct span name, struct span extensions)
+{
+    while (name.size &&
+           (strchr("./\\", name.ptr[name.size - 1]) || (uint8_t)name.ptr[name.size - 1] <= ' '))
+        name.size--;
+    for (struct span one = cidr_next(&extensions); one.size; one = cidr_next(&extensions)) {
+        one = span_from(one, one.ptr[0] == '.');
+        if (one.size < name.size && name.ptr[name.size - one.size - 1] == '.' &&
+            strncasecmp(name.ptr + name.size - one.size, one.ptr, one.size) == 0)
+            return one;
+    }
+    return SPAN_NONE;
 }

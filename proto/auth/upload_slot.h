@@ -3,6 +3,7 @@
  *
  *   /upload/ID/NAME                        download URL
  *   /upload/ID/NAME?until=TIME&key=KEY     upload URL, valid until TIME
+ *   /upload/ID/NAME?until=TIME&user=ADDRESS&key=KEY    download URL of a private file
  *
  * The key authenticates id, time, size and type, so slots need no stored state and every node
  * with the secret accepts them. The name is only for display: the id alone identifies the file.
@@ -12,6 +13,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "base/util/arena.h"
 #include "base/util/span.h"
 #include "base/util/strbuf.h"
 
@@ -47,3 +49,19 @@ int upload_slot_parse(struct span path, struct span *ret_id);
  * it. */
 bool upload_slot_allows(struct span query, struct upload_slot *slot, uint64_t now_s,
                         const uint8_t key[UPLOAD_SLOT_KEY_SIZE]);
+
+/* Appends the query that lets a user download a private file. account: the user's ID. */
+void upload_slot_ticket(struct span id, struct span user, const char *account, uint64_t until_s,
+                        const uint8_t key[UPLOAD_SLOT_KEY_SIZE], struct strbuf *out);
+
+/* Whether the query is such a ticket for these values, and has not expired. */
+bool upload_slot_is_ticket(struct span query, struct span id, struct span user,
+                           const char *account, uint64_t now_s,
+                           const uint8_t key[UPLOAD_SLOT_KEY_SIZE]);
+
+/* The decoded name in a path that upload_slot_parse() accepts. Borrows from the arena. */
+struct span upload_slot_name(struct span path, struct arena *arena);
+
+/* The first of the extensions, such as "exe .tar.gz", that ends the name; or SPAN_NONE. ASCII
+ * case does not count, nor do the dots and blanks that Windows drops from the end of a name. */
+struct span upload_slot_extension(struct span name, struct span extensions);

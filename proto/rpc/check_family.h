@@ -47,6 +47,8 @@ static inline const struct check_family *check_family_at(size_t n)
         {"feed", "Feeds of the compliance record to PostgreSQL", true, CHECK_FAMILY_LOCAL_S},
         {"users", "Names that two users share, also across peers", true, CHECK_FAMILY_SCAN_S},
         {CHECK_FAMILY_ROOMS, "Persistent rooms without an archive", true, CHECK_FAMILY_SCAN_S},
+        {"files", "The virus scanner; peers that lack the rules for files", false,
+         CHECK_FAMILY_REMOTE_S},
         {"passwords", "The password policy", true, CHECK_FAMILY_REMOTE_S},
         {"security", "Values that are weaker than those of setup --secure", false,
          CHECK_FAMILY_REMOTE_S},

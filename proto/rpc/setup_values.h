@@ -180,6 +180,13 @@ static const struct setup_value setup_values_recommended_rows[] = {
      "recommended.component_ping",
      "a bot or gateway whose connection breaks loses the messages that it had not read",
      .is_for_im = true},
+    /* A file [goes with its message](../operate/files.md#remove-a-file) when that is retracted,
+     * moderated, purged or expired */
+    {.setting = "upload.follow_message",
+     "true",
+     "recommended.files",
+     "the file of a retracted or purged message can still be downloaded",
+     .is_for_im = true},
     /* A wrong retention period or a mistaken removal [can be undone](../operate/undo.md)
      * for a week */
     {.setting = "deletion.grace_days",

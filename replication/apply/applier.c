@@ -18,6 +18,7 @@
 #include "replication/apply/chat/apply_archive.h"
 #include "replication/apply/chat/apply_backup.h"
 #include "replication/apply/chat/apply_conversation.h"
+#include "replication/apply/chat/apply_file.h"
 #include "replication/apply/chat/apply_groupchat.h"
 #include "replication/apply/chat/apply_import.h"
 #include "replication/apply/chat/apply_message.h"
@@ -262,6 +263,7 @@ static const Store__Origin *applier_origin(const Store__Command *c)
     case STORE__COMMAND__BODY_CONTACT_GROUP_CHANGE:
     case STORE__COMMAND__BODY_HISTORY_RESTORE:
     case STORE__COMMAND__BODY_RETRACTION_STEP:
+    case STORE__COMMAND__BODY_UPLOAD_CHANGE:
     case STORE__COMMAND__BODY_PROBE_CHANGE:
     case STORE__COMMAND__BODY_OBJECT_CHANGE:
     case STORE__COMMAND__BODY_PEER_CHANGE:
@@ -511,6 +513,9 @@ static void applier_dispatch(struct apply *a, const Store__Command *c)
         return;
     case STORE__COMMAND__BODY_UPLOAD_GRANT:
         apply_upload_grant(a, c->upload_grant);
+        return;
+    case STORE__COMMAND__BODY_UPLOAD_CHANGE:
+        apply_file_change(a, c->upload_change);
         return;
     case STORE__COMMAND__BODY_PROBE_CHANGE:
         apply_probe_change(a, c->probe_change);

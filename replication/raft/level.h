@@ -102,4 +102,5 @@ enum {
     LEVEL_WEBHOOK_STATUS = 5,
     LEVEL_DEVICE_PASSWORDS = 5,
     LEVEL_SSO_ONLY = 5,
+    LEVEL_FILE_CONTROLS = 5, /* files can be removed, private and scanned */
 };

@@ -28,10 +28,10 @@ void read_compliance_file_key(struct strbuf *key, uint32_t group, struct span id
 }
 
 void read_compliance_download_key(struct strbuf *key, uint32_t group, struct span id,
-                                  const char *client_address, uint64_t now_us)
+                                  const char *client_address, const char *user, uint64_t now_us)
 {
     keyspace_origin_id(key, group, now_us / KEYSPACE_BUCKET_US, id, span_text(client_address),
-                       SPAN(""));
+                       span_text(user));
 }
 
 /* ---- Who is recorded -------------------------------------------------------------------- */
@@ -89,7 +89,8 @@ bool read_compliance_covers(const struct statedb_view *view, uint32_t kind, stru
 }
 
 bool read_compliance_covers_download(const struct statedb_view *view, struct span id,
-                                     const char *client_address, uint64_t now_us)
+                                     const char *client_address, const char *user,
+                                     uint64_t now_us)
 {
     CLEANUP(strbuf_done) struct strbuf key = {0}, value = {0};
     Store__ComplianceState state;
@@ -99,7 +100,7 @@ bool read_compliance_covers_download(const struct statedb_view *view, struct spa
         rc = read_compliance_file(view, id, NULL);
     if (rc != 1)
         return rc < 0;
-    read_compliance_download_key(&key, KEYSPACE_GROUP, id, client_address, now_us);
+    read_compliance_download_key(&key, KEYSPACE_GROUP, id, client_address, user, now_us);
     return statedb_get(view, KEYSPACE_ORIGIN_IDS, strbuf_span(&key), &value) != 1;
 }
 

@@ -38,7 +38,8 @@ void read_compliance_file_key(struct strbuf *key, uint32_t group, struct span id
 /* In the family origin_ids: this client's download of the file has been recorded. So a client
  * counts once in each KEYSPACE_BUCKET_US. */
 void read_compliance_download_key(struct strbuf *key, uint32_t group, struct span id,
-                                  const char *client_address, uint64_t now_us);
+                                  const char *client_address, const char *user,
+                                  uint64_t now_us);
 
 /* The stored state, or an empty one. Returns 1 if anybody is recorded now, or 0. */
 int read_compliance_state(const struct statedb_view *view, Store__ComplianceState *ret_state);
@@ -51,7 +52,8 @@ bool read_compliance_covers(const struct statedb_view *view, uint32_t kind, stru
                             struct span to);
 /* Whether a download by this client would be recorded; true after an error. */
 bool read_compliance_covers_download(const struct statedb_view *view, struct span id,
-                                     const char *client_address, uint64_t now_us);
+                                     const char *client_address, const char *user,
+                                     uint64_t now_us);
 
 /* The rows with after < position <= last, in order, at most max. */
 typedef bool (*read_compliance_fn)(uint64_t position, const Store__ComplianceRow *row,

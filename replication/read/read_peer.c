@@ -313,6 +313,18 @@ const Peering__FederationPolicy *read_peer_federation_policy(const Store__PeerRo
     return read_peer_has_features(row) ? row->features->federation : NULL;
 }
 
+bool read_peer_has_private_files(const Store__PeerRow *row)
+{
+    return read_peer_has_features(row) && row->features->home &&
+           row->features->home->has_private_files;
+}
+
+bool read_peer_scans_files(const Store__PeerRow *row)
+{
+    return read_peer_has_features(row) && row->features->home &&
+           row->features->home->scans_files;
+}
+
 bool read_peer_serves(const Store__PeerRow *row, struct span domain)
 {
     for (size_t i = 0; i < row->cluster->n_domains; i++)

@@ -45,6 +45,11 @@ bool read_peer_is_current(const Store__PeerRow *row);
 bool read_peer_has_features(const Store__PeerRow *row);
 /* The policy of a peer that federates together with its peers, or NULL. row may be NULL. */
 const Peering__FederationPolicy *read_peer_federation_policy(const Store__PeerRow *row);
+/* Whether all downloads at the peer need a login; and whether it scans uploads. row may be
+ * NULL.
+ */
+bool read_peer_has_private_files(const Store__PeerRow *row);
+bool read_peer_scans_files(const Store__PeerRow *row);
 /* Whether the peer has the domain, alone or together with other clusters. */
 bool read_peer_serves(const Store__PeerRow *row, struct span domain);
 

@@ -112,6 +112,12 @@ static bool extract_is_withdrawn(struct extract_step *s, const Store__MessageRow
 
 static bool extract_is_file_erased(struct extract_step *s, struct span id)
 {
+    READ_OWNED Store__UploadRow *now = NULL;
+
+    if (extract_is(s, read_upload(s->x->live, id, &now)) && now->removal &&
+        now->removal->erased_index &&
+        now->removal->cause != STORE__UPLOAD_REMOVAL__CAUSE__DELETED)
+        return true;
     keyspace_mention(&s->key, KEYSPACE_GROUP, SPAN(""), KEYSPACE_MENTION_UPLOAD, id);
     const Store__UploadRow *row =
         extract_has(s, s->x->backup, KEYSPACE_MENTIONS)

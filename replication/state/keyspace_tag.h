@@ -55,6 +55,7 @@ enum keyspace_cluster { KEYSPACE_CLUSTER_TAGS(KEYSPACE_TAG_CONSTANT) };
     X(KEYSPACE_MENTION_TEAM_ROOM, 'g') /* named is a team; user is a room that has it */       \
     X(KEYSPACE_MENTION_UPLOAD, 'o')    /* named is empty; user is a file ID */                 \
     X(KEYSPACE_MENTION_UPLOADER, 'u')  /* named is empty; user is an account's ID */           \
+    X(KEYSPACE_MENTION_WITHDRAWN, 'W') /* named is empty; user is a removed file's ID */       \
     X(KEYSPACE_MENTION_DELETED, 'd')   /* named is empty; a keyspace_deletion follows */       \
     X(KEYSPACE_MENTION_SOURCE, 's')    /* named is empty; a keyspace_source follows */         \
     X(KEYSPACE_MENTION_REMOVAL, 'D')   /* named is empty; a keyspace_removal follows */        \

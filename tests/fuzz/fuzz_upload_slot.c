@@ -5,6 +5,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "base/util/cleanup.h"
 #include "proto/auth/upload_slot.h"
 #include "proto/http/http_range.h"
 
@@ -20,6 +21,10 @@ static void fuzz_slot(struct span in)
         assert(span_index(id, '.') == id.size && span_index(id, '/') == id.size);
     }
     assert(!upload_slot_allows(in, &slot, 0, key));
+    assert(!upload_slot_is_ticket(in, slot.id, SPAN("a@b"), "account", 0, key));
+    CLEANUP(arena_done) struct arena arena = {0};
+    const struct span name = upload_slot_name(in, &arena);
+    assert(upload_slot_extension(name, SPAN("exe .tar.gz")).size <= name.size);
 }
 
 static void fuzz_range(struct span in)

@@ -482,12 +482,6 @@ def posted(wire, room, text):
     return id_of(hear(wire, room, text)[0])
 
 
-def moderate(wire, room, number):
-    wish = f"<moderate xmlns='urn:xmpp:message-moderate:1' id='{number}'>"
-    wish += "<retract xmlns='urn:xmpp:message-retract:1'/></moderate>"
-    expect(wire.ask(wish, "set", room).get("type") == "result")
-
-
 @case
 def a_moderated_message_is_gone_at_the_peer():
     alice, grace, room = shared_room()
@@ -499,7 +493,7 @@ def a_moderated_message_is_gone_at_the_peer():
     hear(grace, room, "new-secret", LIMIT_S)
     for name, number in (("new-secret", new), ("old-secret", old)):
         expect(name in left_at_the_peer(room, f"Before {name}")[1])
-        moderate(alice, room, number)
+        occupant.moderate(alice, room, number)
         for texts in left_at_the_peer(room, f"After {name}"):
             expect(name not in texts and "kept" in texts, texts)
 

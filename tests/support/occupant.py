@@ -142,3 +142,9 @@ def told(wire, room, name, kind=None, limit_s=LIMIT_S):
     """Waits for presence of an occupant."""
     return wire.until(lambda e: e.tag == CLIENT + "presence" and e.get("type") == kind
                       and e.get("from") == f"{room}/{name}", limit_s)
+
+
+def moderate(wire, room, number):
+    wish = f"<moderate xmlns='urn:xmpp:message-moderate:1' id='{number}'>"
+    wish += "<retract xmlns='urn:xmpp:message-retract:1'/></moderate>"
+    expect(wire.ask(wish, "set", room).get("type") == "result")

@@ -10,7 +10,8 @@ from run_commands import BUILD_LIMIT_S, LOGS, build, run
 from run_report import ROOT, Result
 
 # The seconds that each need adds to CI's fixed part, on two cores.
-PACKAGE_SETS = {"quick": 0, "test": 0, "interop": 40, "migration": 40, "sso": 20, "samba": 30,
+PACKAGE_SETS = {"quick": 0, "test": 0, "interop": 40, "migration": 40, "sso": 20, "icap": 20,
+                "samba": 30,
                 "java": 60, "bots": 20, "shells": 10, "desktop": 90, "release": 30, "roots": 40,
                 "containers": 70, "kubernetes": 90, "bench": 90}
 PRESETS = {"asan": 10, "tsan": 150}

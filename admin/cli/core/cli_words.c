@@ -128,6 +128,7 @@ const struct cli_words_noun cli_words_nouns[] = {
     {NULL, "Chat"},
     {"room", "Chat rooms and their members"},
     {"message", "Send a message to a user, team or room"},
+    {"file", "Uploaded files"},
     {"webhook", "Secret URLs through which programs post messages"},
     {"announce", "Send a message to everybody"},
     {"archive", "Retention, holds, export and purge of messages"},

@@ -6,6 +6,7 @@
 #include "replication/read/read.h"
 #include "replication/state/statedb_memo.h"
 
+static const char *const unscanned_choices[] = {"refuse", "accept", NULL};
 static const char *const levels[] = {"debug", "info", "warn", "error", NULL};
 
 #define CONTACT(which, name, whom)                                                             \
@@ -202,6 +203,33 @@ static const struct settings_key keys[] = {
     SETTINGS_BOOL(struct cluster_settings, has_node_links, "upload.node_links", "false",
                   "Whether file links name the sender's node in place of upload.DOMAIN. "
                   "upload.url and web.public_url take precedence."),
+    SETTINGS_BOOL(struct cluster_settings, files_follow_message, "upload.follow_message",
+                  "false",
+                  "Whether a file goes when its uploader's first message that links it is "
+                  "retracted, moderated, purged or expired."),
+    SETTINGS_BOOL(struct cluster_settings, has_private_files, "upload.private", "false",
+                  "Whether a download needs a login."),
+    SETTINGS_BOOL(struct cluster_settings, has_direct_transfers, "upload.direct_transfers",
+                  "true",
+                  "Whether clients may send each other files without an upload, for example by "
+                  "Jingle. Those are neither scanned nor recorded."),
+    SETTINGS_TEXT(struct cluster_settings, refused_extensions, "upload.refused_extensions", "",
+                  "File name extensions that cannot be uploaded or downloaded: exe scr tar.gz"),
+    SETTINGS_TEXT(struct cluster_settings, scanner.url, "upload.scanner", "",
+                  "The ICAP service that scans each upload: icap://127.0.0.1/avscan"),
+    SETTINGS_DURATION(struct cluster_settings, scanner.timeout_ms, "upload.scanner_timeout",
+                      "30s", "1s", "10m",
+                      "How long a scan may take, plus a second for each MiB of the file."),
+    SETTINGS_SIZE(struct cluster_settings, scanner.size_max, "upload.scanner_size_max", "0",
+                  "0", "10GiB",
+                  "The largest file that the scanner reads; a larger one counts as unreadable. "
+                  "0 is no limit."),
+    SETTINGS_CHOICE(struct cluster_settings, scanner.down, "upload.scanner_down", "refuse",
+                    unscanned_choices, "What becomes of uploads while the scanner is down."),
+    SETTINGS_CHOICE(struct cluster_settings, scanner.unreadable, "upload.scanner_unreadable",
+                    "refuse", unscanned_choices,
+                    "What becomes of a file that the scanner cannot read, such as an encrypted "
+                    "archive."),
     SETTINGS_U32(struct cluster_settings, archive_days, "archive.days", "0", "0", "36500",
                  "Days an archived message is kept; 0 keeps it forever."),
     SETTINGS_BOOL(

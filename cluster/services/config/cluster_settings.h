@@ -81,6 +81,16 @@ enum cluster_settings_keepalive {
     CLUSTER_SETTINGS_KEEPALIVE_OFF,
 };
 
+/* What becomes of an upload that has not been scanned. */
+enum cluster_settings_unscanned { CLUSTER_SETTINGS_REFUSE, CLUSTER_SETTINGS_ACCEPT };
+
+struct cluster_settings_scanner {
+    char url[CLUSTER_SETTINGS_URL_SIZE]; /* "": none */
+    uint64_t timeout_ms;
+    uint64_t size_max;         /* 0: any */
+    uint32_t down, unreadable; /* enum cluster_settings_unscanned */
+};
+
 /* rooms.default_*. New rooms get them through read_room_defaults(). */
 struct cluster_settings_room {
     bool is_persistent, is_listed, is_members_only, is_moderated, is_non_anonymous;
@@ -155,20 +165,25 @@ struct cluster_settings {
     uint64_t upload_day_max;                    /* bytes per user and day */
     uint32_t upload_keep_days;                  /* 0: forever */
     char upload_url[CLUSTER_SETTINGS_URL_SIZE]; /* "": https://upload.DOMAIN:PORT */
-    uint32_t archive_days;                      /* 0: forever */
-    bool archives_receipts;                     /* archive.receipts */
-    bool has_archive;                           /* archive.enabled */
-    bool records_all;                           /* compliance.record_all */
-    uint32_t grace_days;                        /* read_grace() has the period that applies */
-    uint32_t compliance_days;                   /* 0: forever */
-    bool has_messages;                          /* messages.enabled */
-    bool has_offline;                           /* messages.offline */
-    uint32_t visibility;                        /* enum cluster_settings_visibility */
-    uint32_t search_allowed;                    /* enum cluster_settings_search */
-    uint32_t search_results_max;                /* per search */
-    bool has_registration;                      /* registration.enabled */
-    bool has_removal;                           /* registration.removal */
-    uint32_t registrations_per_hour;            /* registration.per_hour, per IP address */
+    bool files_follow_message;                  /* read_upload_follows() */
+    bool has_private_files;                     /* upload.private */
+    bool has_direct_transfers;                  /* upload.direct_transfers */
+    char refused_extensions[CLUSTER_SETTINGS_RESERVED_SIZE]; /* "exe tar.gz" */
+    struct cluster_settings_scanner scanner;
+    uint32_t archive_days;           /* 0: forever */
+    bool archives_receipts;          /* archive.receipts */
+    bool has_archive;                /* archive.enabled */
+    bool records_all;                /* compliance.record_all */
+    uint32_t grace_days;             /* read_grace() has the period that applies */
+    uint32_t compliance_days;        /* 0: forever */
+    bool has_messages;               /* messages.enabled */
+    bool has_offline;                /* messages.offline */
+    uint32_t visibility;             /* enum cluster_settings_visibility */
+    uint32_t search_allowed;         /* enum cluster_settings_search */
+    uint32_t search_results_max;     /* per search */
+    bool has_registration;           /* registration.enabled */
+    bool has_removal;                /* registration.removal */
+    uint32_t registrations_per_hour; /* registration.per_hour, per IP address */
     char registration_reserved[CLUSTER_SETTINGS_RESERVED_SIZE]; /* "admin root" */
     uint32_t auth_iterations;                                   /* for newly stored passwords */
     uint32_t password_length_min;                               /* characters */

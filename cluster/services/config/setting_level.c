@@ -20,6 +20,9 @@ static const struct setting_level setting_levels[] = {
     {"federation.with_peers", LEVEL_PEER_FEATURES, "false"},
     {"oauth.required_acr", LEVEL_LOGIN_RULES, ""},
     {"oauth.required_amr", LEVEL_LOGIN_RULES, ""},
+    {"upload.follow_message", LEVEL_FILE_CONTROLS, "false"},
+    {"upload.private", LEVEL_FILE_CONTROLS, "false"},
+    {"upload.scanner", LEVEL_FILE_CONTROLS, ""},
     {"oauth.login_age_max", LEVEL_LOGIN_RULES, "0s"},
 };
 

@@ -103,7 +103,8 @@ static void rows_add_file(struct pgfeed_rows *rows, const Store__ComplianceRow *
     rows_put(rows, PGFEED_TABLE_FILES,
              (struct pgfeed_table_value[]){
                  NUMBER(rows->next_id++),
-                 TEXT(rows_text(rows, is_download ? row->client_address : row->from)),
+                 TEXT(rows_text(rows, is_download && !row->from[0] ? row->client_address
+                                                                   : row->from)),
                  TEXT(rows_text(rows, row->to)), TEXT(is_download ? SPAN("Get") : SPAN("Post")),
                  TEXT(rows_text(rows, file->id)), TEXT(name), TEXT(rows_extension(name)),
                  TEXT(span_text(chat_type)), TEXT(rows_text(rows, node)), TEXT(path),

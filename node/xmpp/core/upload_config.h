@@ -31,3 +31,6 @@ struct upload_config {
 
 /* The digits of a file's ID that the log shows. The whole ID would let its readers download. */
 enum { UPLOAD_CONFIG_LOGGED_ID = 12 };
+
+/* Takes SPAN_ARG(extension). */
+#define UPLOAD_CONFIG_EXTENSION_TEXT "Files with the extension .%.*s are not allowed."

@@ -21,6 +21,7 @@
 #include "node/xmpp/core/xmpp_session_state.h"
 #include "proto/auth/upload_slot.h"
 #include "proto/http/url_place.h"
+#include "proto/xmpp/core/stanza_error.h"
 #include "proto/xmpp/core/xmpp_ns.h"
 #include "proto/xmpp/ext/entity_query.h"
 #include "proto/xmpp/ext/upload_stanza.h"
@@ -28,6 +29,7 @@
 #include "replication/raft/command.h"
 #include "replication/raft/level.h"
 #include "replication/read/read.h"
+#include "replication/read/read_identity.h"
 #include "replication/read/routing.h"
 
 #define UPLOAD_DAY_US (UINT64_C(86400) * 1000000)
@@ -207,20 +209,59 @@ static void upload_grant(const struct xmpp_iq *iq, const struct upload_stanza *r
                              upload_granted);
 }
 
+static void upload_refuse_extension(const struct xmpp_iq *iq, struct span extension)
+{
+    CLEANUP(strbuf_done) struct strbuf text = {0};
+
+    log_info("upload: file refused", LOG_SPAN("user", iq->requester),
+             LOG_SPAN("extension", extension));
+    strbuf_printf(&text, UPLOAD_CONFIG_EXTENSION_TEXT, SPAN_ARG(extension));
+    xmpp_iq_fail_with(iq, stanza_error_node(iq->arena, STANZA_ERROR_NOT_ACCEPTABLE,
+                                            arena_text(iq->arena, strbuf_span(&text))));
+}
+
 static void upload_ask(const struct xmpp_iq *iq, const struct xml_node *payload)
 {
     struct cluster_settings settings;
     struct upload_stanza request;
     upload_settings(iq, &settings);
     const uint64_t size_max = upload_max(&settings);
+    const struct span refused = upload_slot_extension(xml_node_attr(payload, "filename"),
+                                                      span_text(settings.refused_extensions));
     if (size_max == 0)
         xmpp_iq_fail(iq, STANZA_ERROR_NOT_ALLOWED);
     else if (iq->stanza->type != STANZA_GET || upload_stanza_parse(payload, &request) < 0)
         xmpp_iq_fail(iq, STANZA_ERROR_BAD_REQUEST);
     else if (request.size > size_max)
         xmpp_iq_fail_with(iq, upload_stanza_too_large(iq->arena, size_max));
+    else if (refused.size)
+        upload_refuse_extension(iq, refused);
     else
         upload_grant(iq, &request, &settings);
+}
+
+static void upload_issue_ticket(const struct xmpp_iq *iq, const struct xml_node *payload)
+{
+    CLEANUP(strbuf_done) struct strbuf query = {0};
+    const struct span id = xml_node_attr(payload, "id");
+    uint8_t key[UPLOAD_SLOT_KEY_SIZE];
+    char *account = NULL;
+
+    if (iq->stanza->type != STANZA_GET || !file_store_is_id(id)) {
+        xmpp_iq_fail(iq, STANZA_ERROR_BAD_REQUEST);
+    } else if (!iq->xmpp ||
+               read_identity(xmpp_iq_view(iq), iq->requester, iq->arena, &account) != 1) {
+        xmpp_iq_fail(iq, STANZA_ERROR_FORBIDDEN);
+    } else if (upload_key(iq, key) < 0) {
+        xmpp_iq_fail(iq, STANZA_ERROR_RESOURCE_CONSTRAINT);
+    } else {
+        struct xml_node *ticket = xml_node_new(iq->arena, "ticket", UPLOAD_STANZA_TICKET_NS);
+        upload_slot_ticket(id, iq->requester, account,
+                           monoclock_wall_us() / 1000000 + IQ_UPLOAD_TICKET_S, key, &query);
+        OPENSSL_cleanse(key, sizeof(key));
+        xml_node_set_copy(iq->arena, ticket, "query", strbuf_span(&query));
+        xmpp_iq_result(iq, ticket);
+    }
 }
 
 /* ---- Discovery --------------------------------------------------------------------------- */
@@ -251,6 +292,8 @@ void iq_upload_handle(struct xmpp_iq *iq)
         xmpp_iq_fail(iq, STANZA_ERROR_BAD_REQUEST);
     else if (xml_node_is(payload, "request", XMPP_NS_UPLOAD))
         upload_ask(iq, payload);
+    else if (xml_node_is(payload, "ticket", UPLOAD_STANZA_TICKET_NS))
+        upload_issue_ticket(iq, payload);
     else if (iq->stanza->type == STANZA_GET && disco_parse(payload, &node) != DISCO_NONE)
         upload_disco(iq, payload);
     else if (entity_query_parse(payload, iq->stanza->type == STANZA_SET) == ENTITY_QUERY_PING)

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* HTTP upload service (XEP-0363) at upload.DOMAIN: discovery and slot requests.
+/* HTTP upload service (XEP-0363) at upload.DOMAIN: discovery, slots, and tickets for private
+ * files.
  *
  * It serves users and components. Threads: the requester's worker. */
 #pragma once
@@ -14,7 +15,10 @@ struct upload_config;
 struct xml_node;
 struct xmpp_iq;
 
-enum { IQ_UPLOAD_SLOT_S = 300 }; /* time allowed to start the upload */
+enum {
+    IQ_UPLOAD_SLOT_S = 300,   /* time allowed to start the upload */
+    IQ_UPLOAD_TICKET_S = 120, /* and the download of a private file */
+};
 
 /* Whether the domain is the upload service. place may be NULL. */
 bool iq_upload_is_for(const struct upload_config *place, struct span domain);

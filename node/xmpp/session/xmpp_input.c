@@ -261,8 +261,9 @@ static void input_dispatch(struct input_stanza *in)
 {
     if (in->stanza.kind == STANZA_MESSAGE)
         displayed_marker_take(in->xmpp, in->arena, &in->stanza, &in->to);
-    if (!im_worker_settings(in->xmpp->worker)->has_calls &&
-        message_class_starts_call(in->stanza.node))
+    const struct cluster_settings *settings = im_worker_settings(in->xmpp->worker);
+    if ((!settings->has_calls && message_class_starts_call(in->stanza.node)) ||
+        (!settings->has_direct_transfers && message_class_is_transfer(in->stanza.node)))
         input_answer(in, STANZA_ERROR_POLICY_VIOLATION);
     else if (input_is_of_room(in))
         input_room(in);

@@ -20,23 +20,24 @@
 #include "node/xmpp/c2s/c2s_state.h"
 #include "node/xmpp/core/upload_config.h"
 #include "node/xmpp/web/c2s_web.h"
+#include "node/xmpp/web/upload_access.h"
 #include "node/xmpp/web/upload_peers.h"
 #include "node/xmpp/web/upload_reply.h"
-#include "proto/auth/upload_slot.h"
 #include "proto/http/http_range.h"
 #include "replication/commit_send.h"
 #include "replication/raft/command.h"
+#include "replication/raft/level.h"
 #include "replication/read/read_compliance.h"
-#include "replication/read/read_upload.h"
+#include "replication/read/read_node.h"
 #include "replication/replica.h"
 
 #define GET_DAY_US (UINT64_C(86400) * 1000000)
 
 /* A download in progress:
  *
- *     begin -> open -> opened -> record -> head -> read -> sent -> drained -> read -> ... ->
- * end
+ *     begin -> open -> opened -> record -> head -> read -> sent -> drained -> ... -> end
  *
+ * Before a peer's file is opened, that peer is asked whether it has removed it.
  * A file that is missing or damaged on this node is fetched from another, or else from a peer
  * cluster, and then opened again, also in the middle of a response. */
 struct upload_get {
@@ -50,6 +51,7 @@ struct upload_get {
     struct http_exchange *x;
     char id[FILE_STORE_ID_SIZE];
     char client[LOGIN_EVENT_ADDRESS_SIZE];
+    struct upload_access access; /* borrows from the request */
     struct file_store_label label;
     int fd;
     uint64_t from, left; /* offset and size of the bytes still to send */
@@ -171,8 +173,9 @@ static void get_head(struct upload_get *g)
     size_t count = upload_reply_begin(fields);
     fields[count++] = (struct http_msg_field){SPAN("etag"), span_text(tag)};
     fields[count++] = (struct http_msg_field){SPAN("accept-ranges"), SPAN("bytes")};
-    fields[count++] = (struct http_msg_field){SPAN("cache-control"),
-                                              SPAN("private, max-age=604800, immutable")};
+    fields[count++] = (struct http_msg_field){
+        SPAN("cache-control"),
+        g->access.user[0] ? SPAN("no-store") : SPAN("private, max-age=604800, immutable")};
     fields[count++] = (struct http_msg_field){SPAN("content-type"), upload_reply_type(type)};
     fields[count++] =
         (struct http_msg_field){SPAN("content-disposition"), upload_reply_disposition(type)};
@@ -200,7 +203,8 @@ static void get_respond(struct upload_get *g)
     }
     log_info("upload: file downloaded",
              LOG_SPAN("file", span_of(g->id, UPLOAD_CONFIG_LOGGED_ID)),
-             LOG_U64("size", g->left), LOG_STR("client", g->client));
+             LOG_U64("size", g->left), LOG_STR("client", g->client),
+             LOG_STR("user", g->access.user));
     g->is_read = true;
     upload_get_drained(g);
 }
@@ -226,7 +230,7 @@ static void get_record(struct upload_get *g)
     memcpy(id, g->id, sizeof(g->id));
     if (span_is(g->x->request.method, "HEAD") ||
         !read_compliance_covers_download(replica_view(g->place->replica), span_text(id),
-                                         g->client, monoclock_wall_us())) {
+                                         g->client, g->access.user, monoclock_wall_us())) {
         get_respond(g);
         return;
     }
@@ -236,6 +240,8 @@ static void get_record(struct upload_get *g)
     download.file = &file;
     download.client_address = g->client;
     download.node_id = g->place->node_id;
+    if (read_node_has_level(replica_view(g->place->replica), LEVEL_FILE_CONTROLS))
+        download.user = UNCONST(g->access.user);
     struct replica_status status;
     replica_status(g->place->replica, &status);
     if (status.is_ready)
@@ -349,12 +355,33 @@ static void get_opened(uv_work_t *work, int status)
     get_record(g);
 }
 
+/* While the peer cannot be asked, its copy is served, unless it may have become private. */
+static void get_checked(struct upload_peers_ask *ask)
+{
+    struct upload_get *g = CONTAINER_OF(ask, struct upload_get, peers);
+
+    if (!g->c)
+        get_free(g);
+    else if (ask->rc == ERR_REMOVED || (ask->rc < 0 && g->access.is_erased_by_peer))
+        upload_reply(get_end(g), 404, SPAN("There is no such file.\n"));
+    else if (ask->rc == ERR_DENIED)
+        upload_reply(get_end(g), 403, SPAN("The file is private to another cluster.\n"));
+    else if (ask->rc == ERR_CLOSED && !g->access.user[0] &&
+             upload_peers_is_private(g->place, ask))
+        upload_reply(get_end(g), 503, SPAN("Try again in a moment.\n"));
+    else
+        (void)uv_queue_work(loop_uv(g->loop), &g->work, get_open, get_opened);
+}
+
 struct upload_get *upload_get_begin(struct c2s *c, struct http_exchange *x)
 {
-    struct span id;
-    if (upload_slot_parse(x->request.path, &id) < 0 ||
-        read_upload_state(replica_view(c->service->config.uploads->replica), id) ==
-            READ_UPLOAD_ERASED) {
+    struct upload_peers_ask peers = {.op = UPLOAD_PEERS_CHECK_FILE, .answered = get_checked};
+    struct upload_access access;
+
+    if (!upload_access_check(c, x, &access))
+        return NULL;
+    if (access.is_foreign && !upload_peers_find(c->service->config.uploads, &peers) &&
+        access.is_erased_by_peer) {
         upload_reply(x, 404, SPAN("There is no such file.\n"));
         return NULL;
     }
@@ -374,9 +401,17 @@ struct upload_get *upload_get_begin(struct c2s *c, struct http_exchange *x)
     g->place = c->service->config.uploads;
     g->fd = -1;
     g->deadline = (struct wheel_timer){.expired = get_timed_out, .arg = g};
-    memcpy(g->id, id.ptr, sizeof(g->id));
+    g->access = access;
+    memcpy(g->id, access.id.ptr, sizeof(g->id));
     g->is_working = true;
-    (void)uv_queue_work(loop_uv(g->loop), &g->work, get_open, get_opened);
+    if (peers.count == 0) {
+        (void)uv_queue_work(loop_uv(g->loop), &g->work, get_open, get_opened);
+        return g;
+    }
+    g->peers = peers;
+    g->peers.home = g->loop;
+    memcpy(g->peers.id, g->id, sizeof(g->id));
+    upload_peers_ask(g->place, &g->peers);
     return g;
 }
 

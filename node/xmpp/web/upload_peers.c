@@ -5,18 +5,39 @@
 #include "base/util/cleanup.h"
 #include "base/util/container_of.h"
 #include "base/util/err.h"
+#include "cluster/services/config/cluster_settings.h"
 #include "replication/replica.h"
 
 bool upload_peers_find(const struct upload_config *place, struct upload_peers_ask *ask)
 {
     CLEANUP(arena_done) struct arena arena = {0};
     const struct read_peer_list all = read_peer_all(replica_view(place->replica), &arena);
+    struct cluster_settings settings;
 
     ask->count = ask->at = 0;
-    for (size_t i = 0; place->peers_loop && i < all.count; i++)
-        if (read_peer_serves(all.rows[i], span_text(place->domain)))
+    if (all.count == 0 || !place->peers_loop)
+        return false;
+    cluster_settings_get(&settings, replica_view(place->replica));
+    const bool is_check = ask->op == UPLOAD_PEERS_CHECK_FILE;
+    const bool takes_private =
+        is_check || (ask->op == UPLOAD_PEERS_FETCH && settings.has_private_files);
+    for (size_t i = 0; i < all.count; i++)
+        if (read_peer_serves(all.rows[i], span_text(place->domain)) ||
+            (takes_private && read_peer_has_private_files(all.rows[i])))
             ask->peers[ask->count++] = all.rows[i]->id;
     return ask->count > 0;
+}
+
+bool upload_peers_is_private(const struct upload_config *place,
+                             const struct upload_peers_ask *ask)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+
+    for (size_t i = 0; i < ask->count; i++)
+        if (read_peer_has_private_files(
+                read_peer(replica_view(place->replica), ask->peers[i], &arena)))
+            return true;
+    return false;
 }
 
 static void peers_returned(struct message *m, void *owner)

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Peer clusters that share this cluster's domain also share the host name in upload URLs, so a
- * request may arrive at any of them. These are the requests that the HTTPS handlers then make;
- * node/peering/peering_uploads.h carries them out.
+ * request may arrive at any of them. And the users of a cluster with private files download
+ * those of such a peer at their own cluster, where they can log in. These are the requests that
+ * the HTTPS handlers then make; node/peering/peering_uploads.h carries them out.
  *
  * Threads: any loop. */
 #pragma once
@@ -13,9 +14,13 @@
 #include "replication/read/read_peer.h"
 
 enum upload_peers_op {
-    UPLOAD_PEERS_FETCH,      /* get a local copy of the file */
-    UPLOAD_PEERS_CHECK_SLOT, /* find the peer that issued the slot */
-    UPLOAD_PEERS_COPY,       /* give that peer the file; ERR_EXISTS: it has another one */
+    UPLOAD_PEERS_FETCH, /* get a local copy of the file */
+    /* Ask the file's cluster whether a copy may be served. ERR_REMOVED; ERR_DENIED: it is
+     * private, and this cluster's files are not. */
+    UPLOAD_PEERS_CHECK_FILE,
+    /* Find the peer that issued the slot. ERR_DENIED: this cluster lacks a rule of that one. */
+    UPLOAD_PEERS_CHECK_SLOT,
+    UPLOAD_PEERS_COPY, /* give that peer the file; ERR_EXISTS: it has another one */
 };
 
 /* A request. Embed it and fill in the first group of fields. */
@@ -35,8 +40,12 @@ struct upload_peers_ask {
     void *service;
 };
 
-/* Fills in the peers. Returns false if there is none to ask. */
+/* Fills in the peers for the ask's op. Returns false if there is none to ask. */
 bool upload_peers_find(const struct upload_config *place, struct upload_peers_ask *ask);
+
+/* Whether one of the ask's peers keeps its files private. */
+bool upload_peers_is_private(const struct upload_config *place,
+                             const struct upload_peers_ask *ask);
 
 void upload_peers_ask(const struct upload_config *place, struct upload_peers_ask *ask);
 

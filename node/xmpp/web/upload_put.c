@@ -21,6 +21,7 @@
 #include "node/xmpp/web/c2s_web.h"
 #include "node/xmpp/web/upload_peers.h"
 #include "node/xmpp/web/upload_reply.h"
+#include "node/xmpp/web/upload_scan.h"
 #include "proto/auth/upload_slot.h"
 #include "replication/read/read.h"
 #include "replication/read/read_time.h"
@@ -33,7 +34,7 @@
 
 /* An upload in progress:
  *
- *     begin -> write <-> wrote -> finish (file complete) -> share -> 201
+ *     begin -> write <-> wrote -> scan, if there is a scanner -> finish -> share -> 201
  *
  * A peer cluster checks its own slot before the first write, and gets the file before the
  * share. After a failure or a disconnect, put_drop() deletes the file. */
@@ -41,6 +42,7 @@ struct upload_put {
     uv_work_t work;
     struct file_service_ask ask;
     struct upload_peers_ask peers; /* count is 0 for a slot of this cluster */
+    struct upload_scan scan;
     struct arena arena;
     struct c2s *c; /* NULL: the connection has closed */
     struct c2s_service *service;
@@ -57,6 +59,7 @@ struct upload_put {
     uint64_t received; /* bytes received */
     struct wheel_timer pace;
     bool is_working, is_whole, is_finished;
+    bool needs_scan; /* until then the file stays a draft, which nobody can fetch */
     int rc;
 };
 
@@ -81,6 +84,8 @@ static void put_answer(struct upload_put *p)
                    {ERR_NO_SPACE, 507, "Not enough storage space for the file.\n"},
                    {ERR_INVALID, 403, UPLOAD_PUT_BAD_SLOT},
                    {ERR_CLOSED, 503, "The cluster that issued the slot may be unreachable.\n"},
+                   {ERR_DENIED, 403,
+                    "This server lacks the file rules of the cluster that issued the slot.\n"},
                    {ERR_TIMEOUT, 503, "This site is cut off from the cluster.\n"},
                    {ERR_STORAGE, 500, "The file could not be stored.\n"}};
     const size_t last = COUNT_OF(answers) - 1;
@@ -89,20 +94,24 @@ static void put_answer(struct upload_put *p)
         i++;
     if (i == last)
         log_error("upload: a file could not be stored", LOG_RC(p->rc));
-    if (p->rc == 0)
+    if (p->rc == 0 && p->is_finished)
         log_info("upload: file stored",
                  LOG_SPAN("file", span_of(p->id, UPLOAD_CONFIG_LOGGED_ID)),
                  LOG_U64("size", p->label.size), LOG_STR("client", p->client));
     struct c2s *c = p->c;
     struct http_exchange *x = p->x;
     struct c2s_service *service = p->service;
+    const struct upload_scan scan = p->scan;
     put_free(p);
     c2s_web_file_count(service, -1);
     if (!c)
         return;
     c2s_unhold(c, C2S_HOLD_FILE);
     c2s_web_file_done(c);
-    upload_reply(x, answers[i].status, span_text(answers[i].text));
+    if (scan.status)
+        upload_reply(x, scan.status, span_text(scan.text));
+    else
+        upload_reply(x, answers[i].status, span_text(answers[i].text));
 }
 
 static void put_remove(uv_work_t *work)
@@ -194,7 +203,7 @@ static void put_write(uv_work_t *work)
                                     &p->label, &p->draft);
     if (p->rc == 0)
         p->rc = file_store_write(&p->draft, p->written, strbuf_span(&p->writing));
-    if (p->rc == 0 && p->written + p->writing.size == p->label.size) {
+    if (p->rc == 0 && p->written + p->writing.size == p->label.size && !p->needs_scan) {
         p->rc = file_store_finish(&p->draft);
         p->is_finished = p->rc == 0;
     }
@@ -215,7 +224,18 @@ static void put_wrote(uv_work_t *work, int status)
         put_next(p);
 }
 
-/* Writes the buffered data, or copies the file to another node once it is complete. */
+static void put_scanned(struct upload_scan *scan)
+{
+    struct upload_put *p = CONTAINER_OF(scan, struct upload_put, scan);
+
+    p->needs_scan = false;
+    if (scan->status || !p->c)
+        put_drop(p);
+    else
+        (void)uv_queue_work(loop_uv(p->loop), &p->work, put_write, put_wrote);
+}
+
+/* Writes the buffered data. Once the file is complete, has it scanned and copied. */
 static void put_next(struct upload_put *p)
 {
     if (p->is_working)
@@ -224,6 +244,11 @@ static void put_next(struct upload_put *p)
         p->is_working = true;
         wheel_cancel(loop_wheel(p->loop), &p->pace);
         put_copy(p);
+        return;
+    }
+    if (p->needs_scan && p->is_whole && p->written == p->label.size) {
+        p->is_working = true;
+        upload_scan_start(&p->scan);
         return;
     }
     if (p->waiting.size == 0)
@@ -252,6 +277,7 @@ void upload_put_cancel(struct upload_put *p)
 {
     p->c = NULL;
     wheel_cancel(loop_wheel(p->loop), &p->pace);
+    upload_scan_cancel(&p->scan);
     if (!p->is_working)
         put_drop(p);
 }
@@ -300,6 +326,23 @@ static struct span put_type(struct span type)
     return type.size < FILE_STORE_TYPE_SIZE ? type : SPAN(UPLOAD_PUT_TYPE);
 }
 
+static void put_prepare_scan(struct upload_put *p)
+{
+    struct cluster_settings settings;
+
+    cluster_settings_get(&settings, replica_view(p->place->replica));
+    p->needs_scan = settings.scanner.url[0] != '\0';
+    p->scan = (struct upload_scan){.loop = p->loop,
+                                   .place = p->place,
+                                   .admin = p->service->config.admin,
+                                   .settings = settings.scanner,
+                                   .name = upload_slot_name(p->x->request.path, &p->arena),
+                                   .client = p->client,
+                                   .draft = &p->draft,
+                                   .decided = put_scanned};
+    p->scan.name = span_first(p->scan.name, UPLOAD_SLOT_NAME_MAX);
+}
+
 static struct upload_put *put_new(struct c2s *c, struct http_exchange *x,
                                   const struct upload_slot *slot)
 {
@@ -321,6 +364,7 @@ static struct upload_put *put_new(struct c2s *c, struct http_exchange *x,
     (void)read_time(replica_view(p->place->replica), &time);
     p->label.created_us += read_time_step_back_us(time, p->label.created_us);
     memcpy(p->label.type, type.ptr, type.size);
+    put_prepare_scan(p);
     p->pace = (struct wheel_timer){.expired = put_pace, .arg = p};
     loop_timer_after(p->loop, &p->pace, UPLOAD_PUT_PACE_MS);
     return p;
@@ -343,7 +387,6 @@ static void put_check_at_peers(struct upload_put *p, const struct upload_peers_a
 {
     p->peers = *found;
     p->peers.home = p->loop;
-    p->peers.op = UPLOAD_PEERS_CHECK_SLOT;
     p->peers.label = p->label;
     p->peers.type = arena_copy(&p->arena, type);
     p->peers.query = arena_copy(&p->arena, query);
@@ -358,12 +401,13 @@ struct upload_put *upload_put_begin(struct c2s *c, struct http_exchange *x)
     const struct upload_config *place = c->service->config.uploads;
     const struct http_msg *m = &x->request;
     struct upload_slot slot = {.type = http_msg_find(m, "content-type")};
-    struct upload_peers_ask peers = {.count = 0};
+    struct upload_peers_ask peers = {.op = UPLOAD_PEERS_CHECK_SLOT};
     if (span_is_none(slot.type))
         slot.type = SPAN(UPLOAD_PUT_TYPE);
     if (decimal_u64(http_msg_find(m, "content-length"), &slot.size) < 0) {
         upload_reply(x, 411, SPAN("Content-Length is required.\n"));
     } else if (upload_slot_parse(m->path, &slot.id) < 0 || m->query.size == 0 ||
+               read_upload_state(replica_view(place->replica), slot.id) != READ_UPLOAD_VALID ||
                (!upload_put_is_allowed(place, m->query, &slot) &&
                 !upload_peers_find(place, &peers))) {
         upload_reply(x, 403, SPAN(UPLOAD_PUT_BAD_SLOT));

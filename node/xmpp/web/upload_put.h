@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* HTTP upload of one file into a slot (XEP-0363, 7). A file thread writes it to disk as it
  * arrives. A client faster than the disk is paused, and one that is too slow is disconnected.
- * Status 201 means that a second node, if there is one, also has the file.
+ * Status 201 means that the scanner, if there is one, has accepted the file, and that a second
+ * node, if there is one, also has it.
  *
  * Threads: the connection's loop. */
 #pragma once

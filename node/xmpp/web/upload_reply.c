@@ -22,6 +22,8 @@ void upload_reply(struct http_exchange *x, int status, struct span text)
     size_t count = upload_reply_begin(fields);
     fields[count++] = (struct http_msg_field){SPAN("content-type"), SPAN("text/plain")};
     fields[count++] = (struct http_msg_field){SPAN("cache-control"), SPAN("no-store")};
+    if (status == 401)
+        fields[count++] = (struct http_msg_field){SPAN("www-authenticate"), SPAN("Ticket")};
     if (status == 503)
         fields[count++] = (struct http_msg_field){SPAN("retry-after"), SPAN("10")};
     http_msg_head(x, status, fields, count);

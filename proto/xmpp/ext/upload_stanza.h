@@ -7,6 +7,9 @@
 #include "proto/xml/xml_node.h"
 #include "proto/xmpp/core/disco.h"
 
+/* `<ticket id='ID'/>` asks for the query with which a user downloads a private file. */
+#define UPLOAD_STANZA_TICKET_NS "urn:presenced:upload:0"
+
 enum { UPLOAD_STANZA_TYPE_MAX = 128 }; /* bytes of a content type */
 
 struct upload_stanza {

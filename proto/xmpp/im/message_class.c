@@ -3,6 +3,7 @@
 
 #include <assert.h>
 
+#include "base/util/macros.h"
 #include "proto/xmpp/core/xmpp_ns.h"
 
 enum content {
@@ -178,4 +179,39 @@ bool message_class_starts_call(const struct xml_node *stanza)
             return true;
     return (propose && xml_node_child(propose, "description", rtp)) ||
            xml_node_child(stanza, "invite", "urn:xmpp:call-invites:0");
+}
+
+/* Whether a Jingle element describes anything but the media of a call. */
+static bool class_describes_data(const struct xml_node *parent)
+{
+    const struct xml_node *n = xml_node_child(parent, "description", NULL);
+
+    for (; n; n = xml_node_next(n, "description", NULL))
+        if (!xml_node_is(n, "description", "urn:xmpp:jingle:apps:rtp:1"))
+            return true;
+    return false;
+}
+
+bool message_class_is_transfer(const struct xml_node *stanza)
+{
+    static const struct {
+        const char *name, *ns;
+    } transfers[] = {
+        {"si", "http://jabber.org/protocol/si"},             /* XEP-0095 */
+        {"open", "http://jabber.org/protocol/ibb"},          /* XEP-0047 */
+        {"data", "http://jabber.org/protocol/ibb"},          /* also in messages */
+        {"query", "http://jabber.org/protocol/bytestreams"}, /* XEP-0065 */
+        {"query", "jabber:iq:oob"},                          /* XEP-0066 */
+    };
+    const struct xml_node *propose = xml_node_child(stanza, "propose", NULL);
+    const struct xml_node *jingle = xml_node_child(stanza, "jingle", NULL);
+    const struct xml_node *n = jingle ? xml_node_child(jingle, "content", NULL) : NULL;
+
+    for (; n; n = xml_node_next(n, "content", NULL))
+        if (class_describes_data(n))
+            return true;
+    for (size_t i = 0; i < COUNT_OF(transfers); i++)
+        if (xml_node_child(stanza, transfers[i].name, transfers[i].ns))
+            return true;
+    return propose && class_describes_data(propose);
 }

@@ -41,3 +41,6 @@ enum message_class_kind message_class_stored(const struct message_class *c,
 /* Whether a message or an IQ proposes, offers or accepts audio or video (XEP-0167, XEP-0353,
  * XEP-0482). A Jingle file transfer does not. */
 bool message_class_starts_call(const struct xml_node *stanza);
+
+/* Whether a stanza offers, accepts or carries a file transfer between two clients. */
+bool message_class_is_transfer(const struct xml_node *stanza);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "replication/apply/chat/apply_backup.h"
 
+#include "replication/apply/chat/apply_file.h"
 #include "replication/apply/compliance/apply_holds.h"
 #include "replication/apply/compliance/apply_kept_file.h"
 #include "replication/raft/level.h"
@@ -103,8 +104,10 @@ static bool backup_put_message(struct apply *a, Store__RestoredMessage m)
     if (apply_has_level(a, LEVEL_SPOOLED_RECIPIENTS))
         row.n_early = 0;
     keyspace_number(&a->key, a->group, m.index);
-    if (!stored)
+    if (!stored) {
         apply_put(a, KEYSPACE_MESSAGES, &row.base);
+        apply_file_restored(a, &row, m.index);
+    }
     backup_rewind_trim(a, &m);
     return true;
 }

@@ -7,6 +7,7 @@
 #include "replication/apply/apply.h"
 #include "replication/apply/apply_event.h"
 #include "replication/apply/chat/apply_archive.h"
+#include "replication/apply/chat/apply_file.h"
 #include "replication/apply/chat/apply_message.h"
 #include "replication/apply/chat/apply_occupant.h"
 #include "replication/apply/chat/apply_prefs.h"
@@ -68,9 +69,10 @@ static enum refusal groupchat_post(struct apply *a, const struct groupchat *g)
     Store__MessagePut put = *c;
     if (config->is_open && apply_has_level(a, LEVEL_CONVERSATIONS))
         put.kind |= READ_CONVERSATION_SENDER_SHOWN;
-    apply_message_put_in_room(a, &put, g->room.name, &groupchat,
-                              is_for_all && c->class_ == STORE__MESSAGE_CLASS__KEEP &&
-                                  read_room_archives(g->room.row, c->is_unarchived));
+    const bool is_archived = is_for_all && c->class_ == STORE__MESSAGE_CLASS__KEEP &&
+                             read_room_archives(g->room.row, c->is_unarchived);
+    apply_message_put_in_room(a, &put, g->room.name, &groupchat, is_archived);
+    apply_file_stored(a, c, is_archived && config->is_persistent);
     if (c->is_subject)
         groupchat_set_subject(a, g);
     return REFUSAL_NONE;
@@ -123,9 +125,11 @@ static enum refusal groupchat_send_private(struct apply *a, const struct groupch
         apply_message_is_inbox_full(a, span_text(groupchat.only_user), g->command->inbox_max))
         return REFUSAL_OVER_QUOTA;
     enum refusal refusal = apply_retraction_refusal(a, g->command, &groupchat);
-    if (!refusal)
-        apply_message_put_in_room(a, g->command, g->room.name, &groupchat, false);
-    return refusal;
+    if (refusal)
+        return refusal;
+    apply_message_put_in_room(a, g->command, g->room.name, &groupchat, false);
+    apply_file_stored(a, g->command, false);
+    return REFUSAL_NONE;
 }
 
 /* XEP-0334, 4.2, and RFC 6121, 8.5.2.2.1: a headline is not stored either. */

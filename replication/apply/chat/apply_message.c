@@ -7,6 +7,7 @@
 #include "replication/apply/chat/apply_archive.h"
 #include "replication/apply/chat/apply_conversation.h"
 #include "replication/apply/chat/apply_dedupe.h"
+#include "replication/apply/chat/apply_file.h"
 #include "replication/apply/chat/apply_groupchat.h"
 #include "replication/apply/chat/apply_history.h"
 #include "replication/apply/chat/apply_prefs.h"
@@ -373,6 +374,7 @@ static void message_store(struct apply *a, const Store__MessagePut *c, bool is_f
     if (!has_sender)
         apply_dedupe_remember(a, c);
     apply_compliance_message(a, c);
+    apply_file_stored(a, c, has_sender || has_recipient);
     apply_retraction_message(a, c, SPAN_NONE, NULL);
 }
 

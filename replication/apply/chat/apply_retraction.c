@@ -7,8 +7,10 @@
 #include "proto/archive/stored_payload.h"
 #include "replication/apply/apply.h"
 #include "replication/apply/chat/apply_dedupe.h"
+#include "replication/apply/chat/apply_file.h"
 #include "replication/apply/chat/apply_history.h"
 #include "replication/apply/chat/apply_prefs.h"
+#include "replication/apply/peer/apply_room_withdrawal.h"
 #include "replication/apply/user/apply_address.h"
 #include "replication/apply/user/apply_policy.h"
 #include "replication/raft/level.h"
@@ -71,6 +73,9 @@ static bool retraction_is_held(struct apply *a, const Store__MessageRow *m, uint
 void apply_retraction_replace(struct apply *a, Store__MessageRow *m, uint64_t index,
                               struct span tombstone)
 {
+    apply_file_retracted(a, m, index);
+    if (m->room)
+        apply_room_withdrawal_files(a, m, index);
     if (!m->is_retracted && apply_has_level(a, LEVEL_RETRACTIONS)) {
         apply_dedupe_remember_retracted(a, m, index);
         m->is_retracted = true;
@@ -401,6 +406,7 @@ void apply_retraction_delete(struct apply *a, const Store__MessageRow *m, uint64
 {
     CLEANUP(strbuf_done) struct strbuf name = {0};
 
+    apply_file_deleted(a, m, index);
     keyspace_number(&a->key, a->group, index);
     apply_delete(a, KEYSPACE_MESSAGES);
     if (!(m->is_retracted || (m->room && m->room->is_retracted)) ||

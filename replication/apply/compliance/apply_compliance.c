@@ -396,22 +396,25 @@ void apply_compliance_download(struct apply *a, const Store__ComplianceDownload 
     struct record r;
 
     if (!c->file || !read_compliance_is_file_id(span_text(c->file->id)) ||
-        strlen(c->client_address) > RECORD_ADDRESS_MAX) {
+        strlen(c->client_address) > RECORD_ADDRESS_MAX ||
+        (c->user[0] && !apply_is_bare(span_text(c->user)))) {
         apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED);
         return;
     }
     if (!record_begin(a, &r) ||
         !read_compliance_covers_download(a->view, span_text(c->file->id), c->client_address,
-                                         a->stamp_us))
+                                         c->user, a->stamp_us))
         return;
     Store__ComplianceFile file = *c->file, *files = &file;
     apply_kept_file_describe(a, &file);
     read_compliance_download_key(&a->key, a->group, span_text(file.id), c->client_address,
-                                 a->stamp_us);
+                                 c->user, a->stamp_us);
     apply_put_bytes(a, KEYSPACE_ORIGIN_IDS, SPAN(""));
     r.row.kind = STORE__COMPLIANCE_ROW__KIND__DOWNLOAD;
     r.row.files = &files;
     r.row.n_files = 1;
+    r.row.from = c->user;
+    record_add_user(&r, c->user);
     r.row.client_address = c->client_address;
     r.row.node_id = c->node_id;
     record_put(&r);

@@ -6,6 +6,7 @@
 #include "base/util/cleanup.h"
 #include "presenced/store/v1/upload_store.pb-c.h"
 #include "replication/apply/apply.h"
+#include "replication/apply/chat/apply_file.h"
 #include "replication/apply/peer/apply_compare_state.h"
 #include "replication/apply/peer/apply_outbox.h"
 #include "replication/apply/user/apply_address.h"
@@ -15,8 +16,6 @@
 #include "replication/read/read_object.h"
 #include "replication/read/read_peer.h"
 #include "replication/read/read_upload.h"
-
-#define ERASURE_OWNER "peer" /* stands for the account of a peer's erased file */
 
 enum { ERASURE_STEP_ROWS = 1000 };
 
@@ -36,7 +35,12 @@ void apply_erasure_account(struct apply *a, struct span user, char *account)
 /* Whether it is this cluster's file, and was erased after that log index. */
 static bool erasure_is_news(struct apply *a, const Store__UploadRow *upload, uint64_t after)
 {
-    if (!upload || strcmp(upload->account, ERASURE_OWNER) == 0)
+    if (!upload || strcmp(upload->account, READ_UPLOAD_PEER) == 0)
+        return false;
+    if (upload->removal && upload->removal->erased_index > after &&
+        upload->removal->cause != STORE__UPLOAD_REMOVAL__CAUSE__REFUSED)
+        return true;
+    if (!upload->account[0])
         return false;
     keyspace_mention(&a->key, a->group, SPAN(""), KEYSPACE_MENTION_UPLOADER,
                      span_text(upload->account));
@@ -98,9 +102,11 @@ void apply_erasure_receive(struct apply *a, const Peering__Erasure *erasure)
     Store__UploadRow upload = STORE__UPLOAD_ROW__INIT;
     bool has_news = false;
 
+    if (erasure->retracted)
+        apply_file_retracted_at_peer(a, erasure->retracted);
     if (read_identity_is_valid(erasure->account) && !erasure_is_at_home(a, erasure))
         apply_upload_revoke(a, erasure->account, true);
-    upload.account = UNCONST(ERASURE_OWNER);
+    upload.account = UNCONST(READ_UPLOAD_PEER);
     upload.stamp_us = a->stamp_us;
     for (size_t i = 0; i < erasure->n_files; i++) {
         const struct span id = span_text(erasure->files[i]);
@@ -113,7 +119,7 @@ void apply_erasure_receive(struct apply *a, const Peering__Erasure *erasure)
     if (!has_news)
         return;
     keyspace_mention(&a->key, a->group, SPAN(""), KEYSPACE_MENTION_UPLOADER,
-                     SPAN(ERASURE_OWNER));
+                     SPAN(READ_UPLOAD_PEER));
     apply_put(a, KEYSPACE_MENTIONS, &owner.base);
-    apply_upload_revoke(a, ERASURE_OWNER, true);
+    apply_upload_revoke(a, READ_UPLOAD_PEER, true);
 }

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Carries the erasure of uploaded files to the peers (level 4).
  *
- * A peer that shares the domain may have fetched any file, and does not know whose it is. So
- * after an erasure, and with each comparison, paced steps scan this cluster's uploads and queue
- * the IDs of the erased ones. All peers also get the ID of an erased account, because a moved
- * user's files stay with the former home. */
+ * A peer that shares the domain, or has private files, may have fetched any file, and does not
+ * know whose it is. So after an erasure, and with each comparison, paced steps scan this
+ * cluster's uploads and queue the IDs of the erased ones. All peers also get the ID of an
+ * erased account, because a moved user's files stay with the former home. */
 #pragma once
 
 #include "base/util/span.h"

@@ -4,6 +4,7 @@
 #include "base/util/cleanup.h"
 #include "replication/apply/apply_event.h"
 #include "replication/apply/chat/apply_dedupe.h"
+#include "replication/apply/chat/apply_file.h"
 #include "replication/apply/chat/apply_groupchat.h"
 #include "replication/apply/chat/apply_message.h"
 #include "replication/apply/chat/apply_occupant.h"
@@ -249,6 +250,7 @@ bool apply_room_mirror_send(struct apply *a, const Store__MessagePut *c)
     apply_dedupe_remember(a, c);
     apply_compliance_room_request(a, c);
     apply_groupchat_keep_sent(a, c);
+    apply_file_sent_to_peer(a, c);
     return true;
 }
 

@@ -3,12 +3,15 @@
 
 #include "replication/apply/apply.h"
 #include "replication/apply/apply_grace.h"
+#include "replication/apply/chat/apply_file.h"
 #include "replication/apply/chat/apply_retraction.h"
 #include "replication/apply/peer/apply_inbound.h"
 #include "replication/apply/peer/apply_outbox.h"
 #include "replication/apply/peer/apply_room_compare.h"
+#include "replication/apply/user/apply_address.h"
 #include "replication/raft/level.h"
 #include "replication/read/read_archive.h"
+#include "replication/read/read_peer.h"
 
 /* A message that was less late than this has no time of sending. */
 static const uint64_t withdrawal_slack_us = (APPLY_INBOUND_LATE_S + 1) * UINT64_C(1000000);
@@ -51,6 +54,28 @@ void apply_room_withdrawal_purged(struct apply *a, struct span room, uint64_t be
 
     withdrawal.age_us = a->stamp_us - MIN(before_us, a->stamp_us);
     withdrawal_send(a, room, &withdrawal);
+}
+
+void apply_room_withdrawal_files(struct apply *a, const Store__MessageRow *m, uint64_t index)
+{
+    const struct apply_file_links links = apply_file_links(a, m->body);
+    Peering__RetractedFiles retracted = PEERING__RETRACTED_FILES__INIT;
+    Peering__Erasure erasure = PEERING__ERASURE__INIT;
+
+    if (links.count == 0)
+        return;
+    const struct span user = apply_address_now(a, apply_bare(span_text(m->from)), index);
+    const struct span room = apply_bare(span_text(m->to));
+    const uint64_t home = apply_peer_of(a, user);
+    if (!home || apply_peer_of(a, room) || !read_peer_has_features(apply_outbox_peer(a, home)))
+        return;
+    retracted.user = apply_text(a, user);
+    retracted.room = apply_text(a, room);
+    retracted.message_id = m->id;
+    retracted.files = links.ids;
+    retracted.n_files = links.count;
+    erasure.retracted = &retracted;
+    apply_outbox_add_unlimited(a, home, &erasure);
 }
 
 struct withdrawal_search {

@@ -20,6 +20,10 @@ void apply_room_withdrawal_moderate(struct apply *a, struct span room, Store__Me
 /* After a purge. It does nothing unless the address is a room with mirrors. */
 void apply_room_withdrawal_purged(struct apply *a, struct span room, uint64_t before_us);
 
+/* Before a room's message gets its tombstone. The host tells the sender's cluster which files
+ * it links, because that cluster may have no mirror any more. */
+void apply_room_withdrawal_files(struct apply *a, const Store__MessageRow *m, uint64_t index);
+
 /* At a mirror. */
 void apply_room_withdrawal_receive(struct apply *a, struct span room,
                                    const Peering__RoomWithdrawal *withdrawal);

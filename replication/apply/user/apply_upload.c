@@ -5,9 +5,11 @@
 #include "presenced/store/v1/upload_store.pb-c.h"
 #include "replication/apply/apply.h"
 #include "replication/apply/apply_time.h"
+#include "replication/apply/chat/apply_file.h"
 #include "replication/apply/compliance/apply_compliance.h"
 #include "replication/apply/peer/apply_component.h"
 #include "replication/apply/user/apply_address.h"
+#include "replication/raft/level.h"
 #include "replication/read/read_expiry.h"
 
 #define UPLOAD_DAY_US (UINT64_C(86400) * 1000000)
@@ -17,6 +19,14 @@ enum { UPLOAD_TRIM_ROWS = 4 };
 static void upload_row_key(struct apply *a, enum keyspace_mention what, const char *id)
 {
     keyspace_mention(&a->key, a->group, SPAN(""), what, span_text(id));
+}
+
+/* A hold may keep the bytes of a removed file, which a longer retention must not bring back. */
+static bool upload_is_needed(const Store__UploadRow *row)
+{
+    return row->removal && (!row->removal->erased_index ||
+                            row->removal->cause == STORE__UPLOAD_REMOVAL__CAUSE__COMMAND ||
+                            row->removal->cause == STORE__UPLOAD_REMOVAL__CAUSE__RETRACTED);
 }
 
 /* Deletes the rows of expired files among the few that follow a new, random ID. Their files
@@ -34,14 +44,14 @@ static void upload_trim_rows(struct apply *a, const Store__UploadGrant *c)
         apply_list_range(a, KEYSPACE_MENTIONS, strbuf_span(&upper), UPLOAD_TRIM_ROWS);
     for (size_t i = 0; i < rows.count; i++) {
         const Store__UploadRow *row = APPLY_UNPACK(a, rows.rows[i].value, store__upload_row);
-        if (row && row->stamp_us + UPLOAD_DAY_US < before_us)
+        if (row && row->stamp_us + UPLOAD_DAY_US < before_us && !upload_is_needed(row))
             apply_delete_key(a, KEYSPACE_MENTIONS, rows.rows[i].key);
     }
 }
 
 static void upload_note_owner(struct apply *a, const Store__UploadGrant *c)
 {
-    const Store__UploaderRow uploader = STORE__UPLOADER_ROW__INIT;
+    Store__UploaderRow fresh = STORE__UPLOADER_ROW__INIT;
     Store__UploadRow row = STORE__UPLOAD_ROW__INIT;
 
     row.account = apply_address_account(a, span_text(c->user));
@@ -50,12 +60,19 @@ static void upload_note_owner(struct apply *a, const Store__UploadGrant *c)
     if (c->keep_days > 0)
         upload_trim_rows(a, c);
     row.index = a->index;
+    const bool has_details = apply_has_level(a, LEVEL_FILE_CONTROLS);
+    row.size = has_details ? c->size : 0;
     row.stamp_us = a->stamp_us + apply_time_step_back_us(a);
     upload_row_key(a, KEYSPACE_MENTION_UPLOAD, c->file->id);
     apply_put(a, KEYSPACE_MENTIONS, &row.base);
     upload_row_key(a, KEYSPACE_MENTION_UPLOADER, row.account);
-    if (!apply_has(a, KEYSPACE_MENTIONS))
-        apply_put(a, KEYSPACE_MENTIONS, &uploader.base);
+    Store__UploaderRow *uploader = APPLY_GET(a, KEYSPACE_MENTIONS, store__uploader_row);
+    if (uploader && (!has_details || strcmp(uploader->user, c->user) == 0))
+        return;
+    uploader = uploader ? uploader : &fresh;
+    if (has_details)
+        uploader->user = c->user;
+    apply_put(a, KEYSPACE_MENTIONS, &uploader->base);
 }
 
 void apply_upload_revoke(struct apply *a, const char *account, bool is_erased)
@@ -63,15 +80,17 @@ void apply_upload_revoke(struct apply *a, const char *account, bool is_erased)
     Store__UploaderRow row = STORE__UPLOADER_ROW__INIT;
 
     upload_row_key(a, KEYSPACE_MENTION_UPLOADER, account);
-    if (!account[0] || !apply_has(a, KEYSPACE_MENTIONS))
+    const Store__UploaderRow *former =
+        account[0] ? APPLY_GET(a, KEYSPACE_MENTIONS, store__uploader_row) : NULL;
+    if (!former)
         return;
+    if (!is_erased)
+        row.user = former->user;
     row.revoked_index = a->index;
     row.is_erased = is_erased;
     apply_put(a, KEYSPACE_MENTIONS, &row.base);
-    if (!is_erased)
-        return;
-    upload_row_key(a, KEYSPACE_MENTION_UPLOADER, "");
-    apply_put_number(a, KEYSPACE_MENTIONS, a->index);
+    if (is_erased)
+        apply_file_note_erasure(a);
 }
 
 void apply_upload_grant(struct apply *a, const Store__UploadGrant *c)

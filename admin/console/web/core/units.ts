@@ -81,3 +81,12 @@ export function formatAmount(amount: number, units: Unit[], language: string): s
 export function formatUnit(unit: Unit, language: string): string {
   return parts(2, unit, language).find(({ type }) => type === "unit")?.value ?? unit.suffix;
 }
+
+export function formatSize(bytes: string): string {
+  const units = ["B", "KiB", "MiB", "GiB", "TiB"];
+  const power = Math.min(
+    Math.floor(Math.log2(Math.max(Number(bytes), 1)) / 10),
+    units.length - 1,
+  );
+  return `${(Number(bytes) / 1024 ** power).toFixed(power ? 1 : 0)} ${units[power] ?? ""}`;
+}

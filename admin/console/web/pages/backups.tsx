@@ -4,19 +4,11 @@ import { kindOf } from "../core/api";
 import { formatTime, t, translate } from "../core/i18n";
 import { POLL, useQuery } from "../core/live";
 import type { BackupScheduleStatus, BackupSummary } from "../core/messages";
+import { formatSize } from "../core/units";
 import { Action } from "../ui/action";
 import { Table } from "../ui/table";
 import { Badge, Loaded, Section } from "../ui/widgets";
 import { Collection } from "./objects";
-
-function formatSize(bytes: string): string {
-  const units = ["B", "KiB", "MiB", "GiB", "TiB"];
-  const power = Math.min(
-    Math.floor(Math.log2(Math.max(Number(bytes), 1)) / 10),
-    units.length - 1,
-  );
-  return `${(Number(bytes) / 1024 ** power).toFixed(power ? 1 : 0)} ${units[power] ?? ""}`;
-}
 
 function stateOf({
   run,

@@ -17,6 +17,7 @@ import { Compliance } from "./compliance";
 import { ContactGroups } from "./contact_groups";
 import { Deleted } from "./deleted";
 import { Deployment } from "./deployment";
+import { Files } from "./files";
 import { Ils } from "./ils";
 import { Jobs } from "./jobs";
 import { Ldap } from "./ldap";
@@ -122,6 +123,7 @@ function fullMenu(cluster: string): Group[] {
         entry(
           t("Rooms"),
           on("central", page("rooms", t("Rooms"), Rooms), page("room", "", RoomPage)),
+          on("central", page("files", t("Files"), Files, "SharedFileService_List")),
         ),
         entry(
           t("Announcements"),

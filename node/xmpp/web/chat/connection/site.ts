@@ -31,6 +31,7 @@ interface Site {
   build: string;
   hasCalls: boolean;
   isRelayOnly: boolean;
+  hasPrivateFiles: boolean;
   /** The Web Push app, and its public key. */
   push?: { app: string; key: string };
   company: string;

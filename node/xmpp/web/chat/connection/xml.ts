@@ -48,6 +48,7 @@ export const NS = {
   stanzas: "urn:ietf:params:xml:ns:xmpp-stanzas",
   temporary: "http://webex.com/connect/temp-presence",
   upload: "urn:xmpp:http:upload:0",
+  uploadTicket: "urn:presenced:upload:0",
 } as const;
 
 const parser = new DOMParser();

@@ -38,6 +38,31 @@ export function formerUrl(url: string): string | undefined {
   return path ? `https://${stream.socket.server}${path[0]}` : undefined;
 }
 
+/** If files are private, the URL opens this file as this user, for two minutes. */
+export async function withTicket(url: string): Promise<string> {
+  if (!site.hasPrivateFiles) return url;
+  const { origin, pathname } = new URL(url);
+  const answer = await iq(
+    "get",
+    `upload.${site.domain}`,
+    stx`<ticket xmlns="${NS.uploadTicket}" id="${pathname.split("/")[2] ?? ""}"/>`,
+  );
+  return `${origin}${pathname}?${attribute(child(answer, "ticket"), "query")}`;
+}
+
+/** It bypasses the browser's cache, which would keep the file after a logout. */
+async function fetchFile(url: string, method = "GET"): Promise<Response> {
+  const hadTicket = site.hasPrivateFiles;
+  const response = await fetch(await withTicket(url), {
+    method,
+    cache: "no-store",
+    credentials: "omit",
+  });
+  if (response.status !== 401 || hadTicket) return response;
+  site.hasPrivateFiles = true; // since the page was loaded
+  return fetchFile(url, method);
+}
+
 export interface Preview {
   size?: number;
   type?: string;
@@ -50,10 +75,9 @@ export interface Preview {
 
 const previews = new Map<string, Promise<Preview>>();
 
-/** It bypasses the browser's cache, which would keep the image after a logout. */
 async function fetchPreview(url: string, isOwn: boolean): Promise<Preview> {
-  const head = await fetch(url, { method: "HEAD", cache: "no-store", credentials: "omit" });
-  if (head.status === 404) return { isGone: isOwn };
+  const head = await fetchFile(url, "HEAD");
+  if (head.status === 404 || head.status === 403) return { isGone: isOwn };
   if (!head.ok) throw new Error(`${url}: ${head.status}`);
   const preview = {
     isStored: true,
@@ -65,17 +89,13 @@ async function fetchPreview(url: string, isOwn: boolean): Promise<Preview> {
     preview.size > PREVIEW_BYTES_MAX
   )
     return preview;
-  const data = await (await fetch(url, { cache: "no-store", credentials: "omit" })).blob();
+  const data = await (await fetchFile(url)).blob();
   return { ...preview, image: URL.createObjectURL(new Blob([data], { type: preview.type })) };
 }
 
 /** An object URL, which the caller revokes. A player's own requests would stay in the browser's cache too. */
 export async function fetchMedia(url: string, type: string): Promise<string> {
-  return URL.createObjectURL(
-    new Blob([await (await fetch(url, { cache: "no-store", credentials: "omit" })).blob()], {
-      type,
-    }),
-  );
+  return URL.createObjectURL(new Blob([await (await fetchFile(url)).blob()], { type }));
 }
 
 export function previewOf({ url }: SharedFile): Promise<Preview> {
@@ -129,6 +149,13 @@ async function requestSlot(file: File, type: string): Promise<Element | undefine
   }
 }
 
+/** The server's own words, such as those of the virus scanner. A proxy may send a whole page. */
+function reasonOf(request: XMLHttpRequest): string {
+  return request.getResponseHeader("content-type") === "text/plain"
+    ? request.responseText.slice(0, 300)
+    : "";
+}
+
 function put(upload: Upload, target: Element | undefined, type: string): Promise<void> {
   return new Promise((resolve, reject) => {
     const request = (upload.request = new XMLHttpRequest());
@@ -141,7 +168,7 @@ function put(upload: Upload, target: Element | undefined, type: string): Promise
     request.onloadend = () => {
       if (request.status >= 200 && request.status < 300) resolve();
       else if (request.status === 413) reject(new Refused(t("The file is too large.")));
-      else reject(new Refused(t("The upload failed.")));
+      else reject(new Refused(`${t("The upload failed.")} ${reasonOf(request)}`.trim()));
     };
     request.send(upload.file);
   });

@@ -12,10 +12,11 @@ import {
   X,
 } from "lucide-preact";
 import { useEffect, useMemo } from "preact/hooks";
+import { site } from "../connection/site";
 import { locale, t } from "../i18n";
 import { fileSize } from "../model/format";
 import type { SharedFile } from "../model/item";
-import { stream } from "../state/client";
+import { report, stream } from "../state/client";
 import {
   cancelUpload,
   fetchMedia,
@@ -25,6 +26,7 @@ import {
   previewOf,
   runUpload,
   type Upload,
+  withTicket,
 } from "../state/files";
 import { Dialog, show } from "./layers";
 import { IconButton, Loading, Problem, useRequest } from "./widgets";
@@ -91,6 +93,12 @@ export function FileCard({ file }: { file: SharedFile }) {
         <img src={image} alt={name} />
       </Dialog>
     ));
+  // The link itself has no ticket, so that a copy of it opens nothing.
+  const download = (event: Event) => {
+    if (!url || !site.hasPrivateFiles) return;
+    event.preventDefault();
+    report(withTicket(url).then((href) => open(href, "_blank", "noreferrer")));
+  };
   const label = url ? t("Download {0}", name) : t("Open {0}", name);
   return (
     <div class="attachment">
@@ -121,6 +129,7 @@ export function FileCard({ file }: { file: SharedFile }) {
             rel="noreferrer"
             aria-label={label}
             title={label}
+            onClick={download}
           >
             {url ? <Download /> : <ExternalLink />}
           </a>
@@ -128,6 +137,17 @@ export function FileCard({ file }: { file: SharedFile }) {
       </div>
     </div>
   );
+}
+
+/** For a link that was opened in the browser. path: ID/NAME. */
+export function showFile(path: string): void {
+  const url = `https://${stream.socket.server}/upload/${path}`;
+  const name = decodeURIComponent(path.slice(path.lastIndexOf("/") + 1));
+  show(() => (
+    <Dialog title={name}>
+      <FileCard file={{ url, name }} />
+    </Dialog>
+  ));
 }
 
 export function UploadCard({ upload }: { upload: Upload }) {

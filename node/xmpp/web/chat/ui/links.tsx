@@ -16,6 +16,7 @@ import { rooms, SERVICE } from "../state/room";
 import { changed, onChange, toast } from "../state/store";
 import { closeConversation, openConversation } from "../state/view";
 import { onNotificationClick } from "../state/worker";
+import { showFile } from "./file";
 import { FormDialog, type MenuItem, show } from "./layers";
 
 const PAGE = `${location.origin}${location.pathname}#`;
@@ -60,6 +61,7 @@ async function openRoomLink({ jid, id }: Link): Promise<void> {
 
 async function openLink(text: string): Promise<void> {
   if (text === "call") return findRingingCall();
+  if (/^file:[0-9a-f]{32}%2F/.test(text)) return showFile(decodeURIComponent(text.slice(5)));
   const link = readLink(text);
   if (!link) throw new Refused(t("This link names no person or room."));
   if (link.isRoom || rooms.has(link.jid) || domainOf(link.jid) === SERVICE)

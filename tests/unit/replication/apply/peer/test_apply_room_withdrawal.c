@@ -10,7 +10,7 @@ static void update_mirror(Peering__Stanza *stanza, Peering__RoomWithdrawal *with
     Peering__RoomUpdate update = PEERING__ROOM_UPDATE__INIT;
     Peering__Item item = PEERING__ITEM__INIT;
 
-    west.stamp_us = MAX(west.stamp_us, east.stamp_us) + 100 * STORE_SECOND_US;
+    west.stamp_us = MAX(west.stamp_us, east.stamp_us) + UINT64_C(100) * STORE_SECOND_US;
     update.kind = PEERING__ROOM_UPDATE__KIND__MESSAGE;
     update.room = store_text(&west, ROOM);
     update.stanza = stanza;

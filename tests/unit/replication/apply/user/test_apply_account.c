@@ -170,7 +170,6 @@ static void a_code_is_used_once(void **state)
     uint64_t present = 0, former = 0;
     struct store s;
     (void)state;
-    store_open(&s);
     store_populate(&s);
     (void)store_upgrade(&s);
     for (size_t i = 0; i < COUNT_OF(rows); i++) {

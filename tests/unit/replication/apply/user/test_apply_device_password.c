@@ -47,7 +47,6 @@ static bool has_session(struct store *s, char session)
 
 static uint64_t open_store(struct store *s)
 {
-    store_open(s);
     store_populate(s);
     return store_upgrade(s).index;
 }

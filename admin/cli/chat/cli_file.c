@@ -1,0 +1,110 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/cli/chat/cli_file.h"
+
+#include "admin/cli/core/cli_pages.h"
+#include "base/util/cleanup.h"
+#include "base/util/macros.h"
+#include "presenced/admin/v1/shared_file.rpc.h"
+
+static const struct cli_flag files_list_flags[] = {
+    {"user", "USER", "Only the files that this user has uploaded.", NULL},
+    {"room", "ROOM", "Only the files that this room's archive links.", NULL},
+    {"removed", .help = "Only the files that can be restored."},
+    {0},
+};
+
+static const struct cli_flag files_remove_flags[] = {
+    {"erase", .help = "Erase the file now, without a grace period."},
+    {0},
+};
+
+static void files_rows(struct cli_table *table, const void *answer)
+{
+    const Admin__SharedFileList *page = answer;
+
+    for (size_t i = 0; i < page->n_files; i++) {
+        const Admin__SharedFile *file = page->files[i];
+        char size[CLI_OUTPUT_CELL], time[CLI_OUTPUT_CELL];
+        const char *cells[] = {file->id,
+                               file->state,
+                               file->uploaded_us ? cli_output_time(time, file->uploaded_us)
+                                                 : "",
+                               file->size ? cli_output_bytes(size, file->size) : "",
+                               file->uploader,
+                               file->sent_to,
+                               file->name};
+        cli_output_row(table, cells);
+    }
+}
+
+static int files_run_list(struct cli_command *command)
+{
+    static const char *const headers[] = {"ID",       "STATE",   "UPLOADED", ">SIZE",
+                                          "UPLOADER", "SENT TO", "NAME"};
+    Admin__ListSharedFilesRequest request = ADMIN__LIST_SHARED_FILES_REQUEST__INIT;
+
+    request.user = cli_command_text(command, "user");
+    request.room = cli_command_text(command, "room");
+    request.is_removed = cli_command_flag(command, "removed") != NULL;
+    if (command->arg_count > 0)
+        request.link = UNCONST(command->args[0]);
+    return cli_pages_print(
+        command,
+        &(struct cli_pages){CLI_PAGES_METHOD(SharedFileService_List, &request), .name = "files",
+                            .headers = headers, .header_count = COUNT_OF(headers),
+                            .add_rows = files_rows});
+}
+
+static int files_run_remove(struct cli_command *command)
+{
+    Admin__RemoveSharedFileRequest request = ADMIN__REMOVE_SHARED_FILE_REQUEST__INIT;
+    char left[CLI_OUTPUT_CELL];
+
+    request.link = UNCONST(command->args[0]);
+    request.erase = cli_command_flag(command, "erase") != NULL;
+    int exit_code = cli_command_confirm(
+        command, request.erase ? "permanently erase the file" : "remove the file",
+        request.link);
+    if (exit_code != 0)
+        return exit_code;
+    CLEANUP(cli_command_release)
+    Admin__SharedFile *file = CLI_CALL(command, SharedFileService_Remove, &request, &exit_code);
+    if (file && file->warning[0])
+        cli_output_error(NULL, "warning: %s", file->warning);
+    if (!file || cli_command_print(command, file))
+        return exit_code;
+    if (file->seconds_left)
+        cli_output_line("file %s removed; `file restore` brings it back for %s", file->id,
+                        cli_output_duration(left, file->seconds_left));
+    else
+        cli_output_line("file %s erased, unless a hold or the compliance record keeps a copy",
+                        file->id);
+    return exit_code;
+}
+
+static int files_run_restore(struct cli_command *command)
+{
+    Admin__RestoreSharedFileRequest request = ADMIN__RESTORE_SHARED_FILE_REQUEST__INIT;
+    int exit_code = CLI_EXIT_OK;
+
+    request.link = UNCONST(command->args[0]);
+    CLEANUP(cli_command_release)
+    Admin__SharedFile *file =
+        CLI_CALL(command, SharedFileService_Restore, &request, &exit_code);
+    if (file && !cli_command_print(command, file))
+        cli_output_line("file %s restored", file->id);
+    return exit_code;
+}
+
+static const struct cli_verb files_verbs[] = {
+    {"file", "list", "[LINK | --user USER | --room ROOM | --removed]",
+     "List uploaded files, newest first.", 0, 0, 1, .run = files_run_list,
+     .flags = files_list_flags},
+    {"file", "remove", "LINK [--erase] [--yes]",
+     "End the downloads of a file, by its link or ID.", CLI_OPTION_YES, 1, 1,
+     .run = files_run_remove, .flags = files_remove_flags},
+    {"file", "restore", "LINK", "Bring back a removed file during its grace period.", 0, 1, 1,
+     .run = files_run_restore},
+};
+
+const struct cli_verb_table cli_file_verbs = CLI_VERBS(files_verbs);

@@ -1,0 +1,261 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "replication/apply/chat/apply_file.h"
+
+#include "replication/apply/apply.h"
+#include "replication/apply/user/apply_address.h"
+#include "replication/raft/level.h"
+#include "replication/read/read_compliance.h"
+#include "replication/read/read_peer.h"
+#include "replication/read/read_upload.h"
+
+/* ---- Rows ------------------------------------------------------------------------------- */
+
+static Store__UploadRow *file_row(struct apply *a, const char *id)
+{
+    keyspace_mention(&a->key, a->group, SPAN(""), KEYSPACE_MENTION_UPLOAD, span_text(id));
+    return APPLY_GET(a, KEYSPACE_MENTIONS, store__upload_row);
+}
+
+/* Also lists the file while it waits for its erasure. */
+static void file_put(struct apply *a, const char *id, const Store__UploadRow *row)
+{
+    keyspace_mention(&a->key, a->group, SPAN(""), KEYSPACE_MENTION_UPLOAD, span_text(id));
+    apply_put(a, KEYSPACE_MENTIONS, &row->base);
+    keyspace_mention(&a->key, a->group, SPAN(""), KEYSPACE_MENTION_WITHDRAWN, span_text(id));
+    if (row->removal && !row->removal->erased_index)
+        apply_put_bytes(a, KEYSPACE_MENTIONS, SPAN(""));
+    else if (apply_has(a, KEYSPACE_MENTIONS))
+        apply_delete(a, KEYSPACE_MENTIONS);
+}
+
+static struct read_grace file_grace(struct apply *a)
+{
+    const struct read_grace grace = read_grace(a->view);
+
+    (void)apply_checked(a, grace.rc);
+    return grace;
+}
+
+void apply_file_note_erasure(struct apply *a)
+{
+    keyspace_mention(&a->key, a->group, SPAN(""), KEYSPACE_MENTION_UPLOADER, SPAN(""));
+    apply_put_number(a, KEYSPACE_MENTIONS, a->index);
+}
+
+static void file_mark(struct apply *a, Store__UploadRow *row, Store__UploadRemoval__Cause cause)
+{
+    row->removal = arena_zeroed(a->arena, sizeof(*row->removal));
+    store__upload_removal__init(row->removal);
+    row->removal->cause = cause;
+    row->removal->removed_us = a->stamp_us;
+    row->removal->since_us = file_grace(a).now_us;
+}
+
+static void file_erase(struct apply *a, const char *id, Store__UploadRow *row)
+{
+    row->removal->erased_index = a->index;
+    file_put(a, id, row);
+    apply_file_note_erasure(a);
+}
+
+static void file_follow(struct apply *a, const char *id, Store__UploadRow *row,
+                        Store__UploadRemoval__Cause cause)
+{
+    if (row->removal || !read_upload_follows(a->view))
+        return;
+    file_mark(a, row, cause);
+    file_put(a, id, row);
+}
+
+/* ---- Commands --------------------------------------------------------------------------- */
+
+static void file_remove(struct apply *a, const char *id, Store__UploadChange__Action action)
+{
+    Store__UploadRow fresh = STORE__UPLOAD_ROW__INIT, *row = file_row(a, id);
+    const bool is_refused = action == STORE__UPLOAD_CHANGE__ACTION__REFUSE;
+
+    fresh.stamp_us = a->stamp_us;
+    row = row ? row : &fresh;
+    if (!row->removal)
+        file_mark(a, row,
+                  is_refused ? STORE__UPLOAD_REMOVAL__CAUSE__REFUSED
+                             : STORE__UPLOAD_REMOVAL__CAUSE__COMMAND);
+    else if (row->removal->cause == STORE__UPLOAD_REMOVAL__CAUSE__DELETED)
+        row->removal->cause = STORE__UPLOAD_REMOVAL__CAUSE__COMMAND;
+    if (is_refused) /* there is nothing to delete */
+        row->removal->erased_index = a->index;
+    if (!row->removal->erased_index &&
+        (action == STORE__UPLOAD_CHANGE__ACTION__ERASE || file_grace(a).period_us == 0))
+        file_erase(a, id, row);
+    else
+        file_put(a, id, row);
+}
+
+static void file_restore(struct apply *a, const char *id)
+{
+    Store__UploadRow *row = file_row(a, id);
+
+    if (read_upload_state_of(a->view, row) != READ_UPLOAD_REMOVED ||
+        read_upload_is_due(row->removal, file_grace(a))) {
+        apply_outcome(a, STORE__RESULT__OUTCOME__NOT_FOUND);
+        return;
+    }
+    row->removal = NULL;
+    file_put(a, id, row);
+}
+
+static void file_finish(struct apply *a, const Store__UploadChange *c)
+{
+    const struct read_grace grace = file_grace(a);
+
+    for (size_t i = 0; i < c->n_ids; i++) {
+        Store__UploadRow *row = file_row(a, c->ids[i]);
+        if (!row || !row->removal || row->removal->erased_index ||
+            !read_upload_is_due(row->removal, grace))
+            continue;
+        file_erase(a, c->ids[i], row);
+        a->result->number++;
+    }
+}
+
+static bool file_is_good_change(const Store__UploadChange *c)
+{
+    for (size_t i = 0; i < c->n_ids; i++)
+        if (!read_compliance_is_file_id(span_text(c->ids[i])))
+            return false;
+    return c->action == STORE__UPLOAD_CHANGE__ACTION__FINISH
+               ? c->n_ids <= APPLY_FILE_FINISH_MAX
+               : c->n_ids == 1 && (unsigned)c->action < STORE__UPLOAD_CHANGE__ACTION__FINISH;
+}
+
+void apply_file_change(struct apply *a, const Store__UploadChange *c)
+{
+    if (!file_is_good_change(c))
+        apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED);
+    else if (c->action == STORE__UPLOAD_CHANGE__ACTION__FINISH)
+        file_finish(a, c);
+    else if (c->action == STORE__UPLOAD_CHANGE__ACTION__RESTORE)
+        file_restore(a, c->ids[0]);
+    else
+        file_remove(a, c->ids[0], c->action);
+}
+
+/* ---- Messages --------------------------------------------------------------------------- */
+
+struct apply_file_links apply_file_links(struct apply *a, ProtobufCBinaryData body)
+{
+    struct span text = span_of(body.data, body.len), id = read_compliance_next_file(&text);
+    struct apply_file_links links = {.count = 0};
+
+    if (span_is_none(id) || !apply_has_level(a, LEVEL_FILE_CONTROLS))
+        return links;
+    links.ids = arena_zeroed(a->arena, APPLY_FILE_LINKS_MAX * sizeof(char *));
+    for (; !span_is_none(id) && links.count < APPLY_FILE_LINKS_MAX;
+         id = read_compliance_next_file(&text))
+        if (links.count == 0 || !span_is(id, links.ids[links.count - 1]))
+            links.ids[links.count++] = apply_text(a, id);
+    return links;
+}
+
+static bool file_is_of(struct apply *a, const Store__UploadRow *row, struct span user)
+{
+    return row && row->account[0] && apply_is_local(a, user) &&
+           strcmp(row->account, apply_address_account(a, user)) == 0;
+}
+
+static void file_bind(struct apply *a, const Store__MessagePut *c,
+                      const Store__UploadRow *place)
+{
+    const struct apply_file_links links = apply_file_links(a, c->body);
+
+    for (size_t i = 0; i < links.count && !c->past_of[0]; i++) {
+        Store__UploadRow *row = file_row(a, links.ids[i]);
+        if (!file_is_of(a, row, apply_bare(span_text(c->from))) || row->message ||
+            row->peer_room[0])
+            continue;
+        row->message = place->message;
+        row->is_archived = place->is_archived;
+        row->peer_room = place->peer_room;
+        row->message_id = place->message_id;
+        file_put(a, links.ids[i], row);
+    }
+}
+
+void apply_file_stored(struct apply *a, const Store__MessagePut *c, bool is_archived)
+{
+    Store__UploadRow place = STORE__UPLOAD_ROW__INIT;
+
+    place.message = a->index;
+    place.is_archived = is_archived;
+    file_bind(a, c, &place);
+}
+
+void apply_file_sent_to_peer(struct apply *a, const Store__MessagePut *c)
+{
+    Store__UploadRow place = STORE__UPLOAD_ROW__INIT;
+
+    place.peer_room = c->room;
+    place.message_id = c->id;
+    file_bind(a, c, &place);
+}
+
+void apply_file_retracted(struct apply *a, const Store__MessageRow *m, uint64_t index)
+{
+    const struct apply_file_links links = apply_file_links(a, m->body);
+
+    for (size_t i = 0; i < links.count; i++) {
+        Store__UploadRow *row = file_row(a, links.ids[i]);
+        if (row && row->message == index)
+            file_follow(a, links.ids[i], row, STORE__UPLOAD_REMOVAL__CAUSE__RETRACTED);
+    }
+}
+
+void apply_file_retracted_at_peer(struct apply *a, const Peering__RetractedFiles *retracted)
+{
+    if (!apply_has_level(a, LEVEL_FILE_CONTROLS) || !retracted->room[0] ||
+        !apply_is_bare(span_text(retracted->user)) ||
+        apply_peer_of(a, span_text(retracted->room)) != a->peer)
+        return;
+    for (size_t i = 0; i < MIN(retracted->n_files, APPLY_FILE_LINKS_MAX); i++) {
+        const char *id = retracted->files[i];
+        Store__UploadRow *row =
+            read_compliance_is_file_id(span_text(id)) ? file_row(a, id) : NULL;
+        if (file_is_of(a, row, span_text(retracted->user)) &&
+            strcmp(row->peer_room, retracted->room) == 0 &&
+            strcmp(row->message_id, retracted->message_id) == 0)
+            file_follow(a, id, row, STORE__UPLOAD_REMOVAL__CAUSE__RETRACTED);
+    }
+}
+
+/* A user who moves to a peer takes the archive along, and leaves the files here. */
+static bool file_has_moved(struct apply *a, const Store__MessageRow *m, uint64_t index)
+{
+    const struct span user = apply_address_now(a, apply_bare(span_text(m->from)), index);
+
+    return !m->room && (apply_peer_of(a, user) || read_peer_move(a->view, user, a->arena));
+}
+
+void apply_file_deleted(struct apply *a, const Store__MessageRow *m, uint64_t index)
+{
+    const struct apply_file_links links = apply_file_links(a, m->body);
+
+    for (size_t i = 0; i < links.count; i++) {
+        Store__UploadRow *row = file_row(a, links.ids[i]);
+        if (row && row->message == index && row->is_archived && !file_has_moved(a, m, index))
+            file_follow(a, links.ids[i], row, STORE__UPLOAD_REMOVAL__CAUSE__DELETED);
+    }
+}
+
+void apply_file_restored(struct apply *a, const Store__MessageRow *m, uint64_t index)
+{
+    const struct apply_file_links links = apply_file_links(a, m->body);
+
+    for (size_t i = 0; i < links.count; i++) {
+        Store__UploadRow *row = file_row(a, links.ids[i]);
+        if (!row || row->message != index || !row->removal ||
+            row->removal->cause != STORE__UPLOAD_REMOVAL__CAUSE__DELETED)
+            continue;
+        row->removal = NULL;
+        file_put(a, links.ids[i], row);
+    }
+}
