@@ -46,8 +46,8 @@ static void file_check_peers(struct check_report *report,
             check_report_add(
                 report, "files.private", CHECK_REPORT_WARN,
                 "at that peer: presencectl setting set upload.private true",
-                "the peer %s serves files without a login, so it gets none of this "
-                "cluster's",
+                "the peer %s serves files without a login, so it gets no further ones "
+                "of this cluster",
                 peer->name);
         if (settings->scanner.url[0] && !read_peer_scans_files(peer) &&
             read_peer_serves(peer, span_text(cluster->domain)))

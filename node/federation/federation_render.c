@@ -50,7 +50,7 @@ static bool export_is_wanted(const struct xml_node *message)
 /* Another server answers for an occupant's vCard only at the bare JID (XEP-0054, 3.3). */
 static struct xml_node *export_from_occupant(struct arena *arena, const struct packet *p)
 {
-    struct xml_node *n = muc_render_stored(arena, NULL, p, SPAN_NONE);
+    struct xml_node *n = muc_render_stored(arena, p, SPAN_NONE);
     const struct xml_node *content =
         p->kind == PACKET_IQ_GET ? pep_batch_content(arena, p->body) : NULL;
 
@@ -97,7 +97,6 @@ struct federation_pair federation_render_presence(const struct presence *p, stru
 /* ---- Rooms ------------------------------------------------------------------------------ */
 
 struct export_room {
-    const struct statedb_view *view;
     struct arena arena;
     const Peering__RoomUpdate *update;
     const Store__RoomRow *row; /* NULL if the room is gone */
@@ -129,8 +128,7 @@ static void export_event(struct export_room *r, Store__FeedRow__Kind kind,
     feed.kind = kind;
     feed.room = &event;
     if (kind != STORE__FEED_ROW__KIND__ROOM_AFFILIATED || sight.is_address_shown)
-        export_to_occupant(r, muc_render_event(&r->arena, r->view, &sight, &feed, r->row),
-                           recipient);
+        export_to_occupant(r, muc_render_event(&r->arena, &sight, &feed, r->row), recipient);
 }
 
 static void export_events(struct export_room *r, Store__RoomOccupantRow *recipient)
@@ -173,13 +171,13 @@ static struct xml_node *export_subject(struct export_room *r)
         fields.nick = packet_optional(subject->nick);
         fields.lang = packet_optional(subject->lang);
     }
-    return muc_render_stored(&r->arena, NULL, &fields, SPAN_NONE);
+    return muc_render_stored(&r->arena, &fields, SPAN_NONE);
 }
 
 static void export_room_update(const struct statedb_view *view,
                                const Peering__RoomUpdate *update, struct strbuf *out)
 {
-    struct export_room r = {.view = view, .update = update, .out = out};
+    struct export_room r = {.update = update, .out = out};
     const Peering__Stanza *stanza = update->stanza;
     struct packet *p = NULL;
     struct xml_node *message = NULL;
@@ -194,8 +192,8 @@ static void export_room_update(const struct statedb_view *view,
         p = remote_peer_packet_of(stanza, stanza->occupant->host_index);
         struct packet fields = *p;
         fields.room = span_text(update->room);
-        message = muc_render_stored(&r.arena, view, &fields,
-                                    row ? export_bytes(row->secret) : SPAN_NONE);
+        message =
+            muc_render_stored(&r.arena, &fields, row ? export_bytes(row->secret) : SPAN_NONE);
         if (update->kind == PEERING__ROOM_UPDATE__KIND__HISTORY)
             delay_add(&r.arena, message, fields.room, stanza->stamp_us);
     } else if (update->kind == PEERING__ROOM_UPDATE__KIND__OPEN) {

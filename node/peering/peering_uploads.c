@@ -285,7 +285,10 @@ static void uploads_check_file(const struct peering_uploads *uploads, struct rpc
 
     if (file_store_is_id(span_text(asked->id)))
         (void)read_upload(view, span_text(asked->id), &row);
-    if (!read_upload_is_own(row)) {
+    /* A component's file has a row only once it is removed. */
+    const bool is_removed_here =
+        row && row->removal && row->removal->cause == STORE__UPLOAD_REMOVAL__CAUSE__COMMAND;
+    if (!read_upload_is_own(row) && !is_removed_here) {
         rpc_call_fail(call, RPC_STATUS_NOT_FOUND, NULL, "there is no record of this upload");
         return;
     }

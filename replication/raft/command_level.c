@@ -6,6 +6,9 @@
 
 #include "base/util/macros.h"
 
+/* From level 5 on, a field that peers send gets no rule. An older node proposes it unread, in
+ * an entry of a lower level, and applies that entry. So the applier must ignore the field until
+ * the cluster has its level. */
 static const struct command_level_rule level_rules[] = {
     {STORE__COMMAND__BODY_OBJECT_CHANGE, &store__command__descriptor, "object_change", 1},
     {STORE__COMMAND__BODY_PEER_CHANGE, &store__command__descriptor, "peer_change", 1},
@@ -118,7 +121,6 @@ static const struct command_level_rule level_rules[] = {
     {STORE__COMMAND__BODY__NOT_SET, &store__object_row__descriptor, "hidden_us", 4},
     {STORE__COMMAND__BODY_USER_UPDATE, &store__user_update__descriptor, "second_factor", 5},
     {0, &store__user_row__descriptor, "second_factor", 5},
-    {0, &peering__room_update__descriptor, "withdrawal", 5},
     {STORE__COMMAND__BODY_UPLOAD_GRANT, &store__upload_grant__descriptor, "keep_days", 3},
     {STORE__COMMAND__BODY_MESSAGE_PUT, &store__spooled__descriptor, "from_account", 3},
     {STORE__COMMAND__BODY_MESSAGE_PUT, &store__spooled__descriptor, "to_account", 3},
@@ -148,7 +150,6 @@ static const struct command_level_rule level_rules[] = {
      "device_password_change", 5},
     {STORE__COMMAND__BODY_SESSION_CLAIM, &store__session_claim__descriptor, "device_password",
      5},
-    {STORE__COMMAND__BODY_PEER_CHANGE, &peering__move_part__descriptor, "device_passwords", 5},
     {0, &store__object_op__descriptor, "leaver", 5},
     {STORE__COMMAND__BODY_UPLOAD_CHANGE, &store__command__descriptor, "upload_change", 5},
     {0, &store__upload_row__descriptor, "size", 5},
@@ -158,9 +159,6 @@ static const struct command_level_rule level_rules[] = {
     {0, &store__upload_row__descriptor, "message_id", 5},
     {0, &store__upload_row__descriptor, "removal", 5},
     {0, &store__compliance_download__descriptor, "user", 5},
-    {0, &peering__erasure__descriptor, "retracted", 5},
-    {0, &peering__home_info__descriptor, "has_private_files", 5},
-    {0, &peering__home_info__descriptor, "scans_files", 5},
     {0, &store__user_row__descriptor, "device_passwords", 5},
     {STORE__COMMAND__BODY_TOKEN_PUT, &store__token_put__descriptor, "device_password", 5},
     {STORE__COMMAND__BODY_TOKENS_REVOKE, &store__tokens_revoke__descriptor, "resource", 5},

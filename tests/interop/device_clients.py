@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""One login on every device of the example company. With single sign-on only, a user logs in to the
-web client at Keycloak, makes device passwords there, and chats from Dino, go-sendxmpp and baresip."""
+"""One login on every device of the example company. With single sign-on only, a user logs in to
+the web client at Keycloak, and makes device passwords for Dino, go-sendxmpp and baresip."""
 
 import contextlib
 import functools
@@ -35,7 +35,7 @@ started = contextlib.ExitStack()
 
 
 def turn_passwords_off(company):
-    """The telephony cluster issues the tokens. alice, the administrator, is the recovery account."""
+    """The telephony cluster issues the tokens. The administrator is the recovery account."""
     machine, t1 = company["keycloak"], company["t1"]
     keycloak.install()
     with machine.entered():

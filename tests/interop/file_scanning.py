@@ -106,7 +106,7 @@ def a_threat_is_refused_at_any_size():
 
 @case
 def a_scanner_that_answers_before_its_verdict_is_not_believed():
-    """The service srv_clamav begins to return a file of more than 2 MiB, and cuts a bad one short."""
+    """srv_clamav begins to return a file of more than 2 MiB, and cuts a bad one short."""
     filler = os.urandom(4 * MIB)
     with settings(scanner=scanner().url("srv_clamav")):
         send(filler, 201)

@@ -70,6 +70,7 @@ VALUES = {
     "PushApp.type": "fcm",
     "ScheduledBackup.id": "0" * 32,
     "Setting.name": "block.max",
+    "SharedFile.link": "0" * 32,
     "Team.other": "x",
     "Team_Link.team": "y",
     "User_Create.user": "carol",

@@ -247,6 +247,21 @@ def a_peer_serves_no_copy_of_a_removed_file():
 
 
 @case
+def a_move_of_either_party_leaves_the_file():
+    west()
+    for is_sender_moved in (True, False):
+        alice, bob = user(), user()
+        url = sent(alice, bob)[0]
+        moving, staying = (alice, bob) if is_sender_moved else (bob, alice)
+        for wire in (alice, bob):
+            wire.leave()
+        east().ctl("archive", "purge", staying.name, "--erase", "--yes")
+        east().ctl("user", "move", moving.name, "west")
+        wait_for("the message's deletion", lambda url=url: not listed(url)[0].get("name"), 60)
+        is_in("available", url)
+
+
+@case
 def a_moderation_in_a_peers_room_removes_the_file_at_its_home():
     alice, grace = user(), user(west())
     room = occupant.create(grace, "Grace")
@@ -275,7 +290,8 @@ def a_private_file_needs_a_ticket_of_an_enabled_user():
         query = link.partition("?")[2]
         expect(status(f"{other}?{query}") == 401, "for another file")
         expect(status(link.replace(bob.name, alice.name)) == 401, "in another user's name")
-        found = ctl_json(east(), "compliance", "search", "--user", bob.name, "--only", "transfers")["messages"]
+        criteria = ("--user", bob.name, "--only", "transfers")
+        found = ctl_json(east(), "compliance", "search", *criteria)["messages"]
         expect([m["from"] for m in found if m["type"] == "download"] == [bob.bare], found)
         east().ctl("user", "disable", bob.name)
         expect(status(link) == 401)

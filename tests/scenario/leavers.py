@@ -37,10 +37,14 @@ def add_user(name, *nodes, options=()):
 
 
 def console_session(node, name):
-    """None if the login is refused."""
-    return web_session(node).post(
-        f"https://{node.address}:{ADMIN_PORT}/v1/auth:login", timeout=60,
-        json={"user": name, "password": PASSWORD.format(name)}).cookies.get("presenced_session")
+    """None if the login is refused. A new cluster answers 503 until it has its CA."""
+    def decided():
+        answer = web_session(node).post(
+            f"https://{node.address}:{ADMIN_PORT}/v1/auth:login", timeout=60,
+            json={"user": name, "password": PASSWORD.format(name)})
+        return [answer] if answer.status_code != 503 else None
+
+    return wait_for("the login", decided)[0].cookies.get("presenced_session")
 
 
 def make_credentials(name):

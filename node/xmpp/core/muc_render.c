@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/xmpp/core/muc_render.h"
 
-#include <inttypes.h>
-
 #include "base/util/cleanup.h"
 #include "base/util/decimal.h"
 #include "base/util/strbuf.h"
@@ -16,7 +14,6 @@
 #include "proto/xmpp/muc/muc_message.h"
 #include "proto/xmpp/muc/muc_presence.h"
 #include "replication/raft/level.h"
-#include "replication/read/read_address.h"
 #include "replication/read/read_archive_id.h"
 #include "replication/read/read_node.h"
 #include "replication/read/read_room.h"
@@ -63,18 +60,12 @@ static struct span muc_text(struct arena *arena, const char *text)
     return text && *text ? arena_copy(arena, span_text(text)) : SPAN_NONE;
 }
 
-struct span muc_render_occupant_id(struct arena *arena, const struct statedb_view *view,
-                                   struct span secret, struct span address, uint64_t index)
+static void muc_add_occupant_id(struct arena *arena, struct xml_node *n, struct span secret,
+                                struct span address)
 {
-    CLEANUP(strbuf_done) struct strbuf holder = {0};
-    Store__AddressRow *row = NULL;
-
-    address = im_bare(address);
-    if (read_address(view, address, arena, &row) != 1 || row->since == 0 ||
-        (index && index <= row->since))
-        return muc_presence_occupant_id(arena, secret, address);
-    strbuf_printf(&holder, "%.*s/%" PRIu64, SPAN_ARG(address), row->since);
-    return muc_presence_occupant_id(arena, secret, strbuf_span(&holder));
+    if (secret.size && address.size)
+        muc_presence_add_id(arena, n,
+                            muc_presence_occupant_id(arena, secret, im_bare(address)));
 }
 
 static struct span muc_secret(const Store__RoomRow *row)
@@ -121,9 +112,8 @@ static unsigned muc_event_status(const Store__RoomEvent *event, const struct pac
     return status | (event->is_created ? MUC_STATUS_CREATED : 0);
 }
 
-static struct xml_node *muc_occupant(struct arena *arena, const struct statedb_view *view,
-                                     const struct packet *p, const Store__FeedRow *feed,
-                                     const Store__RoomRow *row)
+static struct xml_node *muc_occupant(struct arena *arena, const struct packet *p,
+                                     const Store__FeedRow *feed, const Store__RoomRow *row)
 {
     const Store__RoomEvent *event = feed->room;
     const Store__RoomOccupantRow *who = event->occupant;
@@ -149,9 +139,7 @@ static struct xml_node *muc_occupant(struct arena *arena, const struct statedb_v
 
     if (who->body.len && !is_renamed && !is_hidden)
         xml_node_add_raw(arena, n, arena_copy(arena, span_of(who->body.data, who->body.len)));
-    if (muc_secret(row).size && address.size)
-        muc_presence_add_id(arena, n,
-                            muc_render_occupant_id(arena, view, muc_secret(row), address, 0));
+    muc_add_occupant_id(arena, n, muc_secret(row), address);
     struct xml_node *x = muc_presence_add(arena, n, &item);
     if (is_destroyed)
         muc_presence_add_destroy(arena, x, muc_text(arena, event->alternate),
@@ -216,16 +204,14 @@ static struct xml_node *muc_notice(struct arena *arena, const struct packet *p,
     return n;
 }
 
-struct xml_node *muc_render_event(struct arena *arena, const struct statedb_view *view,
-                                  const struct packet *p, const Store__FeedRow *feed,
-                                  const Store__RoomRow *row)
+struct xml_node *muc_render_event(struct arena *arena, const struct packet *p,
+                                  const Store__FeedRow *feed, const Store__RoomRow *row)
 {
     const bool is_presence = feed->kind == STORE__FEED_ROW__KIND__ROOM_OCCUPANT ||
                              feed->kind == STORE__FEED_ROW__KIND__ROOM_DESTROYED;
     if (feed->kind == STORE__FEED_ROW__KIND__ROOM_UNANSWERED)
         return muc_unanswered(arena, p, feed->room->occupant);
-    return is_presence ? muc_occupant(arena, view, p, feed, row)
-                       : muc_notice(arena, p, feed, row);
+    return is_presence ? muc_occupant(arena, p, feed, row) : muc_notice(arena, p, feed, row);
 }
 
 struct xml_node *muc_render_gone(struct arena *arena, const struct statedb_view *view,
@@ -243,8 +229,8 @@ struct xml_node *muc_render_gone(struct arena *arena, const struct statedb_view 
 
 /* ---- Messages ---------------------------------------------------------------------------- */
 
-struct xml_node *muc_render_stored(struct arena *arena, const struct statedb_view *view,
-                                   const struct packet *p, struct span secret)
+struct xml_node *muc_render_stored(struct arena *arena, const struct packet *p,
+                                   struct span secret)
 {
     const struct span from = muc_render_address(arena, p->room, p->nick);
     struct xml_node *n = xmpp_render_plain(arena, p, from);
@@ -258,10 +244,8 @@ struct xml_node *muc_render_stored(struct arena *arena, const struct statedb_vie
         stanza_id_add(arena, n, p->room,
                       decimal_text(arena, p->host_index ? p->host_index : p->index));
     /* Of a migrated message, only the occupant's address may be known. */
-    if (packet_is_message(p) && p->nick.size && !span_equal(p->from, from) && secret.size &&
-        p->from.size)
-        muc_presence_add_id(arena, n,
-                            muc_render_occupant_id(arena, view, secret, p->from, p->index));
+    if (packet_is_message(p) && p->nick.size && !span_equal(p->from, from))
+        muc_add_occupant_id(arena, n, secret, p->from);
     if (is_private) /* XEP-0045, 7.5 */
         muc_message_add_status(arena, n, 0);
     return n;
@@ -300,8 +284,8 @@ struct xml_node *muc_render(struct arena *arena, const struct xmpp_session *f,
     if (feed && p->is_own && row && row->host_peer && !own &&
         read_room(im_view(f->im), p->room, &own) == 1)
         row = own;
-    n = feed ? muc_render_event(arena, im_view(f->im), p, feed, row)
-             : muc_render_stored(arena, im_view(f->im), p, muc_secret(row));
+    n = feed ? muc_render_event(arena, p, feed, row)
+             : muc_render_stored(arena, p, muc_secret(row));
     /* No presence tells who a hidden occupant is. */
     if (row && row->config && row->config->is_open && p->index &&
         (row->is_large || row->config->hidden_roles))

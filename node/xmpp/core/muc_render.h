@@ -20,20 +20,12 @@ struct xml_node *muc_render(struct arena *arena, const struct xmpp_session *f,
 
 /* Renders a room's feed row, without `to`. Only room, is_own, is_address_shown and
  * is_archive_off of p are used. row may be NULL. */
-struct xml_node *muc_render_event(struct arena *arena, const struct statedb_view *view,
-                                  const struct packet *p, const Store__FeedRow *feed,
-                                  const Store__RoomRow *row);
+struct xml_node *muc_render_event(struct arena *arena, const struct packet *p,
+                                  const Store__FeedRow *feed, const Store__RoomRow *row);
 
-/* Renders a message for the room's archive. secret: RoomRow.secret; without one, the view may
- * be NULL. */
-struct xml_node *muc_render_stored(struct arena *arena, const struct statedb_view *view,
-                                   const struct packet *p, struct span secret);
-
-/* The occupant ID (XEP-0421) of the address's holder at a log index, or now if that is 0. A
- * later holder gets another one, so that clients do not let it edit the former holder's
- * messages. */
-struct span muc_render_occupant_id(struct arena *arena, const struct statedb_view *view,
-                                   struct span secret, struct span address, uint64_t index);
+/* Renders a message for the room's archive. secret: RoomRow.secret. */
+struct xml_node *muc_render_stored(struct arena *arena, const struct packet *p,
+                                   struct span secret);
 
 /* Renders a private message as its sender wrote it, for a carbon. */
 struct xml_node *muc_render_sent(struct arena *arena, const struct packet *p);

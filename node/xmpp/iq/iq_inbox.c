@@ -114,8 +114,7 @@ static struct xml_node *inbox_entry(const struct inbox_request *r,
                                     const struct conversation_scan_entry *e,
                                     struct arena *arena)
 {
-    const struct mam_page page = {.view = im_view(im_worker_im(r->worker)),
-                                  .owner = e->is_room ? e->address : r->list.user,
+    const struct mam_page page = {.owner = e->is_room ? e->address : r->list.user,
                                   .secret = e->secret,
                                   .query_id = xmpp_iq_ticket_read(strbuf_span(&r->ticket)).id,
                                   .tag = e->is_room ? 0 : r->list.tag,

@@ -40,7 +40,7 @@ struct xml_node *mam_page_result(const struct mam_page *page, const struct packe
 {
     struct xml_node *stored = span_is_none(p->room)
                                   ? xmpp_render_stored(arena, p, page->owner, page->tag)
-                                  : muc_render_stored(arena, page->view, p, page->secret);
+                                  : muc_render_stored(arena, p, page->secret);
 
     if (page->shows_addresses)
         muc_render_add_sender(arena, stored, p);

@@ -18,12 +18,11 @@ enum {
 
 /* Fill in the first part; the spans are borrowed. */
 struct mam_page {
-    const struct statedb_view *view; /* needed with a secret */
-    struct span owner;               /* the user or the room */
-    struct span requester;           /* full JID */
-    struct span secret;              /* the room's, for occupant ids */
-    struct span query_id;            /* SPAN_NONE: none */
-    uint64_t tag;                    /* read_archive_id_tag() */
+    struct span owner;     /* the user or the room */
+    struct span requester; /* full JID */
+    struct span secret;    /* the room's, for occupant ids */
+    struct span query_id;  /* SPAN_NONE: none */
+    uint64_t tag;          /* read_archive_id_tag() */
     bool is_flipped;
     bool is_backwards;                    /* the messages are taken newest first */
     bool shows_addresses;                 /* the room is not anonymous */

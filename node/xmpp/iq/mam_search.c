@@ -200,8 +200,7 @@ void mam_search_start(struct xmpp_iq *iq, const struct mam_page *page,
     s->bounds.with = mam_search_copy(s, bounds->with);
     s->sender = mam_search_copy(s, filter->sender);
     s->nick = mam_search_copy(s, filter->nick);
-    s->page = (struct mam_page){.view = page->view,
-                                .owner = mam_search_copy(s, page->owner),
+    s->page = (struct mam_page){.owner = mam_search_copy(s, page->owner),
                                 .requester = mam_search_copy(s, page->requester),
                                 .secret = mam_search_copy(s, page->secret),
                                 .query_id = mam_search_copy(s, page->query_id),

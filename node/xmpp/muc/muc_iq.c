@@ -272,9 +272,8 @@ static struct muc_moderate_by muc_iq_moderator(const struct xmpp_iq *iq)
     if (!span_is_none(nick))
         by.address = muc_render_address(iq->arena, room, nick);
     if (row && !span_is_none(nick))
-        by.occupant_id = muc_render_occupant_id(iq->arena, xmpp_iq_view(iq),
-                                                span_of(row->secret.data, row->secret.len),
-                                                iq->requester, 0);
+        by.occupant_id = muc_presence_occupant_id(
+            iq->arena, span_of(row->secret.data, row->secret.len), iq->requester);
     return by;
 }
 

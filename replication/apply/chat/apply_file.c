@@ -170,7 +170,8 @@ static void file_bind(struct apply *a, const Store__MessagePut *c,
 
     for (size_t i = 0; i < links.count && !c->past_of[0]; i++) {
         Store__UploadRow *row = file_row(a, links.ids[i]);
-        if (!file_is_of(a, row, apply_bare(span_text(c->from))) || row->message ||
+        /* A row without a size is from below level 5, which did not note the first message. */
+        if (!file_is_of(a, row, apply_bare(span_text(c->from))) || !row->size || row->message ||
             row->peer_room[0])
             continue;
         row->message = place->message;
@@ -227,12 +228,14 @@ void apply_file_retracted_at_peer(struct apply *a, const Peering__RetractedFiles
     }
 }
 
-/* A user who moves to a peer takes the archive along, and leaves the files here. */
+/* A user who moves to a peer takes the archive along, and the files stay here. */
 static bool file_has_moved(struct apply *a, const Store__MessageRow *m, uint64_t index)
 {
-    const struct span user = apply_address_now(a, apply_bare(span_text(m->from)), index);
+    const struct span from = apply_address_now(a, apply_bare(span_text(m->from)), index);
+    const struct span to = apply_address_now(a, apply_bare(span_text(m->to)), index);
 
-    return !m->room && (apply_peer_of(a, user) || read_peer_move(a->view, user, a->arena));
+    return !m->room && (apply_peer_of(a, from) || read_peer_move(a->view, from, a->arena) ||
+                        read_peer_move(a->view, to, a->arena));
 }
 
 void apply_file_deleted(struct apply *a, const Store__MessageRow *m, uint64_t index)

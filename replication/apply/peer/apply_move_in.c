@@ -147,7 +147,8 @@ void apply_move_in_account(struct apply *a, const Peering__MovePart *part)
     if (!row || !has_level)
         return;
     row->arrived_us = a->stamp_us;
-    row->device_passwords = part->device_passwords;
+    if (apply_has_level(a, LEVEL_DEVICE_PASSWORDS))
+        row->device_passwords = part->device_passwords;
     apply_user_put(a, user, row);
     Store__FeedRow feed = STORE__FEED_ROW__INIT; /* for those who watch the user at the peer */
     feed.kind = STORE__FEED_ROW__KIND__USER_CHANGED;

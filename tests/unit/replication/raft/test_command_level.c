@@ -68,8 +68,10 @@ static int message_faults(const ProtobufCMessageDescriptor *type, uint32_t body,
         const uint32_t in = body ? body : field->id;
         const int own = listed_level(type->name, field->name);
         const int level = MAX(own, outer);
-        if (own > outer && !has_rule(in, type, field->name, own)) {
-            print_error("command_level.c has no rule for %s.%s\n", type->name, field->name);
+        const bool is_passed_on = own >= 5 && strstr(type->name, ".peering.");
+        if (own > outer && has_rule(in, type, field->name, own) == is_passed_on) {
+            print_error("command_level.c must have %s rule for %s.%s\n",
+                        is_passed_on ? "no" : "a", type->name, field->name);
             faults++;
         }
         faults += own < 0 || own > COMMAND_LEVEL;

@@ -30,6 +30,7 @@ static void begin(bool is_upgraded, const char *grace_days)
     set(READ_GRACE_SETTING, grace_days);
     file.id = store_text(s, ID);
     c.user = store_text(s, STORE_ALICE);
+    c.size = 1;
     c.day_max = UINT32_MAX;
     c.file = &file;
     (void)store_apply(s, STORE_COMMAND(UPLOAD_GRANT, upload_grant, &c));
@@ -108,6 +109,8 @@ static void only_the_uploaders_first_message_takes_the_file(void **state)
     (void)state;
     for (int is_upgraded = 0; is_upgraded < 2; is_upgraded++) {
         begin(is_upgraded, "7");
+        if (!is_upgraded) /* an earlier release may have sent the first message */
+            (void)store_upgrade(s);
         put(STORE_BOB "/b", STORE_ALICE, "early", LINK);
         put(STORE_ALICE "/a", STORE_BOB, "first", LINK);
         put(STORE_ALICE "/a", STORE_BOB, "second", LINK);
