@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A scan over loopback: the whole file arrives, and each way to end calls back once. */
-#include "base/util/cleanup.h"
 #include "tests/support/unit.h"
 
 #include <stdio.h>
 
 #include "base/net/bytestream.h"
 #include "base/net/listener.h"
+#include "base/util/cleanup.h"
 #include "base/util/mem.h"
 #include "cluster/transfer/file_scan.h"
 #include "cluster/transfer/file_store.h"

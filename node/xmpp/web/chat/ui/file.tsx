@@ -144,8 +144,10 @@ export function showFile(path: string): void {
   const url = `https://${stream.socket.server}/upload/${path}`;
   const name = decodeURIComponent(path.slice(path.lastIndexOf("/") + 1));
   show(() => (
-    <Dialog title={name}>
-      <FileCard file={{ url, name }} />
+    <Dialog title={name} look="narrow">
+      <div class="dialog-body">
+        <FileCard file={{ url, name }} />
+      </div>
     </Dialog>
   ));
 }
