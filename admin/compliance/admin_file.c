@@ -259,7 +259,7 @@ static void files_round(struct wheel_timer *timer, void *arg)
         r->due_ms = now_ms + FILES_ROUND_MS;
         r->skipped_us = skipped_us;
         change.ids = arena_zeroed(&arena, APPLY_FILE_FINISH_MAX * sizeof(char *));
-        READ_EACH (read_uploads, it, view, true, NULL) {
+        READ_EACH (read_upload_rows, it, view, true, NULL) {
             if (it.row->removal && read_upload_is_due(it.row->removal, grace))
                 change.ids[change.n_ids++] = arena_text(&arena, it.id);
             if (change.n_ids == APPLY_FILE_FINISH_MAX)

@@ -134,7 +134,7 @@ static int list_read_rows(const struct file_list_query *query, struct arena *are
     size_t count = 0;
     int rc = 0;
 
-    READ_EACH (read_uploads, it, query->view, query->is_removed, &rc) {
+    READ_EACH (read_upload_rows, it, query->view, query->is_removed, &rc) {
         struct list_entry entry = {.time_us = it.row->stamp_us, .index = it.row->index};
         if (it.id.size != sizeof(entry.id) ||
             (!read_upload_is_own(it.row) && !it.row->removal) ||

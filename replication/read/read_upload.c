@@ -118,8 +118,8 @@ uint64_t read_upload_erasure(const struct statedb_view *view)
                : 0;
 }
 
-struct read_uploads read_uploads_open(const struct statedb_view *view, bool is_removed,
-                                      int *ret_rc)
+struct read_upload_rows read_upload_rows_open(const struct statedb_view *view, bool is_removed,
+                                              int *ret_rc)
 {
     CLEANUP(strbuf_done) struct strbuf prefix = {0};
 
@@ -127,12 +127,12 @@ struct read_uploads read_uploads_open(const struct statedb_view *view, bool is_r
                      is_removed ? KEYSPACE_MENTION_WITHDRAWN : KEYSPACE_MENTION_UPLOAD,
                      SPAN(""));
     prefix.size--; /* the end of the ID */
-    return (struct read_uploads){
+    return (struct read_upload_rows){
         .cursor = read_cursor_prefix(view, KEYSPACE_MENTIONS, &prefix, ret_rc),
         .is_removed = is_removed};
 }
 
-bool read_uploads_next(struct read_uploads *it)
+bool read_upload_rows_next(struct read_upload_rows *it)
 {
     struct read_cursor *c = &it->cursor;
 

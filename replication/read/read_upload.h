@@ -62,12 +62,12 @@ bool read_upload_follows(const struct statedb_view *view);
 uint64_t read_upload_erasure(const struct statedb_view *view);
 
 /* All rows, or only those of removed files that are not erased yet. */
-struct read_uploads {
+struct read_upload_rows {
     struct read_cursor cursor;
     bool is_removed;
     struct span id;
     const Store__UploadRow *row;
 };
-struct read_uploads read_uploads_open(const struct statedb_view *view, bool is_removed,
-                                      int *ret_rc);
-bool read_uploads_next(struct read_uploads *it);
+struct read_upload_rows read_upload_rows_open(const struct statedb_view *view, bool is_removed,
+                                              int *ret_rc);
+bool read_upload_rows_next(struct read_upload_rows *it);

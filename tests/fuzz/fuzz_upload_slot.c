@@ -21,9 +21,14 @@ static void fuzz_slot(struct span in)
         assert(span_index(id, '.') == id.size && span_index(id, '/') == id.size);
     }
     assert(!upload_slot_allows(in, &slot, 0, key));
-    assert(!upload_slot_is_ticket(in, slot.id, SPAN("a@b"), "account", 0, key));
+}
+
+static void fuzz_download(struct span in)
+{
+    static const uint8_t key[UPLOAD_SLOT_KEY_SIZE] = {1};
     CLEANUP(arena_done) struct arena arena = {0};
     const struct span name = upload_slot_name(in, &arena);
+    assert(!upload_slot_is_ticket(in, SPAN("id"), SPAN("a@b"), "account", 0, key));
     assert(upload_slot_extension(name, SPAN("exe .tar.gz")).size <= name.size);
 }
 
@@ -38,6 +43,7 @@ static void fuzz_range(struct span in)
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
 {
     fuzz_slot(span_of(bytes, size));
+    fuzz_download(span_of(bytes, size));
     fuzz_range(span_of(bytes, size));
     return 0;
 }

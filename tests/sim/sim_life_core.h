@@ -106,7 +106,7 @@ struct sim_life {
     struct sim_clock_event damage;
     bool has_damage; /* on one machine at a time, so that an intact copy exists */
     size_t damaged;
-    bool was_damage_found;
+    bool was_damage_found, is_damage_hidden;
     struct state_repair repair; /* of that machine */
     size_t restarting;          /* the machine that `restart` will restart */
 

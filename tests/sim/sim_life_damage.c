@@ -84,12 +84,20 @@ static void damage_find_returned(struct sim_life *l)
     }
 }
 
+/* Damage that a write has hidden can return, and then needs the only other full node. */
+static bool damage_is_last_source(const struct sim_life *l, size_t machine)
+{
+    return l->is_damage_hidden && machine != l->damaged && l->machine_count == 3 &&
+           (l->faults & SIM_LIFE_WITNESS);
+}
+
 static void damage_inject(struct sim_life *l)
 {
     const size_t machine = sim_life_below(l, l->machine_count);
     const struct sim_node *node = l->machines[machine].node;
-    if (sim_life_grey_is_pending(l) || l->setup_done < SIM_LIFE_SETUPS ||
-        !sim_life_plan_is_settled(l) || !sim_node_is_running(node) ||
+    if (sim_life_grey_is_pending(l) || damage_is_last_source(l, machine) ||
+        l->setup_done < SIM_LIFE_SETUPS || !sim_life_plan_is_settled(l) ||
+        !sim_node_is_running(node) ||
         membership_voter_count(replicator_membership(sim_node_replicator(node))) < 3)
         return;
     /* A node starts without its state only if the log on its disk names other members. */
@@ -137,6 +145,7 @@ static void damage_happens(struct sim_clock_event *event, void *arg)
     } else if (!damage_read_all(sim_node_state(node), sim_life_below(l, 10) == 0)) {
         SIM_LIFE_TRACE(l, "the state of n%" PRIu64 " is intact", l->ids[l->damaged]);
         l->report->repaired += l->was_damage_found;
+        l->is_damage_hidden = !l->was_damage_found;
         l->has_damage = false;
     }
 }

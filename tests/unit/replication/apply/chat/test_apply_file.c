@@ -68,7 +68,7 @@ static void expect(enum read_upload_state state)
     size_t waiting = 0;
 
     assert_int_equal(read_upload_state(store_view(s), SPAN(ID)), state);
-    READ_EACH (read_uploads, it, store_view(s), true, NULL)
+    READ_EACH (read_upload_rows, it, store_view(s), true, NULL)
         waiting += span_is(it.id, ID);
     assert_int_equal(waiting, state == READ_UPLOAD_REMOVED);
     assert_int_equal(read_upload_erasure(store_view(s)) != 0, state == READ_UPLOAD_ERASED);
