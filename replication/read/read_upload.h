@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Whose an uploaded file is, and whether it is served (upload_store.proto). A file whose slot
+/* The owner of an uploaded file, and its availability (upload_store.proto). A file whose slot
  * was granted below command level 3, to a component or by a peer has no owner here.
  *
  * A row that cannot be read counts as absent; the replica stops the node on storage errors.
