@@ -262,7 +262,8 @@ static bool join_server_may_replace(struct rpc_call *call, const Link__JoinReque
     const struct statedb_view *view = replica_view(context->replica);
     READ_OWNED Store__NodeRow *row = NULL;
     const bool is_known = read_node(view, id, &row) == 1,
-               is_removed = is_known && row->is_removed;
+               is_removed = is_known && row->is_removed,
+               is_needed = join_server_is_needed(context->group, id);
     if (!is_known)
         rpc_call_fail(call, RPC_STATUS_UNAVAILABLE, "try again in a moment",
                       "that member is still catching up");
@@ -270,7 +271,11 @@ static bool join_server_may_replace(struct rpc_call *call, const Link__JoinReque
         rpc_call_fail(call, RPC_STATUS_ABORTED, NULL, "this node was removed from the cluster");
     else if (link_server_refuse_duplicate(call, id, request->addresses[0]))
         return false;
-    else if (join_server_is_needed(context->group, id))
+    else if (is_needed && context->group->history.index < replica_applied(context->replica))
+        /* The group was read before the latest entries, which may hold a handover. */
+        rpc_call_fail(call, RPC_STATUS_UNAVAILABLE, "try again in a moment",
+                      "the voters may just have changed");
+    else if (is_needed)
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, join_server_recovery_hint(call),
                       "the other voter has no quorum without this node");
     else if (!read_node_has_level(view, LEVEL_REJOIN))
