@@ -198,6 +198,7 @@ def a_killed_restore_is_finished_by_the_next():
             made.wait_well()
             wait_for("the deletion of the copy", lambda: not has_copy(node))
         says(restore(node, source, "--user", "alice"), 0, "exists")
+        node.ctl("user", "enable", "alice")
         expect(rows(signed_in(node, "alice")) == before, victim)
 
 
