@@ -179,11 +179,10 @@ def restart(node):
     node.ctl("cluster", "wait")
     node.ctl("node", "drain", node.name)
     expect(node.stop() == 0, node.tail())
+    node.serves()
+    node.notified.clear()
     node.spawn()
-    node.notices.setblocking(True)
-    while b"READY=1" not in node.notices.recv(4096):
-        pass
-    node.notices.setblocking(False)
+    wait_for("READY=1", lambda: any("READY=1" in text for text in node.notified), 60)
     early = node.ctl("cluster", "status", may_fail=True)
     expect(RECOVER not in early.stdout + early.stderr, early.stdout, early.stderr)
     says(node.ctl("node", "fallback", node.name, may_fail=True), OK, "serves its users again")

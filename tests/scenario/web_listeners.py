@@ -28,12 +28,10 @@ from server import DOMAIN, Cluster, Server, make_certificate
 
 def wait_status(node, status):
     """Until the node has told systemd that it is ready, with this status."""
-
-    def told():
-        with contextlib.suppress(BlockingIOError):
-            return node.notices.recv(4096) == f"READY=1\nSTATUS={status}".encode()
-
-    wait_for(f"status {status!r}", told, 60)
+    notice = f"READY=1\nSTATUS={status}"
+    wait_for(f"status {status!r}", lambda: notice in node.notified, 60)
+    with node.notices_lock:
+        del node.notified[: node.notified.index(notice) + 1]
 
 
 def is_open(node, port):

@@ -8,11 +8,13 @@ import contextlib
 import json
 import os
 import random
+import select
 import shutil
 import signal
 import socket
 import subprocess
 import tempfile
+import threading
 import time
 from pathlib import Path
 
@@ -88,7 +90,7 @@ class Server:
         self.log = self.folder / "log"
         self.process = None
         self.notices = None  # what it tells its service manager, sd_notify(3)
-        self.notified = []  # the notices that serves() has read
+        self.notified, self.notices_lock = [], threading.Lock()  # of all its processes
         self.is_serving = False
         self.program = "presenced"
         self.is_formed = False
@@ -175,10 +177,11 @@ tls:
     def spawn(self):
         if self.process:
             self.process.check()
-        self.is_stopping = self.is_serving = False
         for folder in ("data", "run"):
             (self.folder / folder).mkdir(exist_ok=True)
-        self.open_notices()
+        with self.notices_lock:
+            self.is_stopping = self.is_serving = False
+            self.open_notices()
         place = self.network.inside(self.address) if self.network else []
         with open(self.log, "ab") as log:
             self.process = NodeProcess(
@@ -195,6 +198,14 @@ tls:
         self.notices = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
         self.notices.bind(f"{self.folder}/notify")
         self.notices.setblocking(False)
+        threading.Thread(target=self.follow_notices, args=[self.notices], daemon=True).start()
+
+    def follow_notices(self, notices):
+        """As a service manager does: sd_notify() blocks once ten notices are unread."""
+        with contextlib.suppress(ValueError, OSError):  # it is closed
+            while True:
+                select.select([notices], [], [], 1)
+                self.serves()
 
     def start_blank(self):
         """Starts and waits until presencectl is answered."""
@@ -286,12 +297,11 @@ tls:
 
     def serves(self):
         """Whether it has said so: a worker may answer clients before all is there."""
-        try:
+        with self.notices_lock, contextlib.suppress(OSError):
             while True:
                 self.notified.append(self.notices.recv(4096).decode())
                 self.is_serving |= "STATUS=serving" in self.notified[-1]
-        except OSError:
-            return self.is_serving
+        return self.is_serving
 
     def answers(self):
         """Every worker opens its listeners for itself: one port may answer before another."""
@@ -311,8 +321,6 @@ tls:
 
     def ctl(self, *arguments, stdin="", may_fail=False):
         """presencectl over the admin socket."""
-        if self.is_serving:
-            self.serves()  # sd_notify() blocks once ten notices are unread
         done = subprocess.run(
             [str(self.build / "presencectl"), "--socket", f"{self.folder}/run/admin.sock",
              *map(str, arguments)], input=stdin, text=True, capture_output=True, timeout=120,
@@ -353,7 +361,6 @@ tls:
     def begin_stop(self):
         """Asks once: who asks twice is in a hurry, and gets no orderly end."""
         if not self.is_stopping:
-            self.notices.close()  # sd_notify() blocks once ten notices are unread
             self.process.send_signal(signal.SIGTERM)
         self.is_stopping = True
 
@@ -376,7 +383,8 @@ tls:
         if self.process:
             self.process.check()
         if self.notices:
-            self.notices.close()
+            with self.notices_lock:
+                self.notices.close()
         if self.disk_mib:
             subprocess.run(["umount", "-l", str(self.folder / "data")], capture_output=True,
                            check=False)
