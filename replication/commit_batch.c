@@ -112,6 +112,11 @@ void commit_batch_note(struct commit_batch *a, uint64_t index, struct span confi
     a->configuration_index = index;
 }
 
+bool commit_batch_is_overdue(const struct commit_batch *a)
+{
+    return a->steady_us && a->steady_us(a->clock_arg) > a->until_us;
+}
+
 int commit_batch_step(struct commit_batch *a, uint64_t apply_to, struct proposal_queue *done)
 {
     struct statedb_batch *batch = statedb_batch_begin(a->statedb);
@@ -124,7 +129,8 @@ int commit_batch_step(struct commit_batch *a, uint64_t apply_to, struct proposal
     a->news.user_count = 0;
     while (rc == 0 && !has_change && index < apply_to &&
            index < a->applied + COMMIT_BATCH_ENTRIES_MAX &&
-           statedb_batch_size(batch) < COMMIT_BATCH_SIZE_MAX) {
+           statedb_batch_size(batch) < COMMIT_BATCH_SIZE_MAX &&
+           (index == a->applied || !commit_batch_is_overdue(a))) {
         struct consensus_entry e;
         index++;
         if (!consensus_entry(a->core, index, &e))

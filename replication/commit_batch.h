@@ -28,6 +28,10 @@ struct commit_batch {
     struct statedb *statedb;
     struct proposer *own;
     bool is_witness; /* applies only cluster commands */
+    /* A batch also ends once this clock has passed until_us. NULL: time does not count. */
+    uint64_t (*steady_us)(void *arg);
+    void *clock_arg;
+    uint64_t until_us;
 
     uint64_t applied;
     struct commit_news news; /* users affected by the last batch */
@@ -53,6 +57,8 @@ void commit_batch_note(struct commit_batch *a, uint64_t index, struct span confi
 
 /* For consensus_config.read_entry; arg is the commit_batch. */
 int commit_batch_read_back(uint64_t index, struct consensus_entry *ret_entry, void *arg);
+
+bool commit_batch_is_overdue(const struct commit_batch *a);
 
 /* Applies entries up to apply_to (above applied). Stops early at a limit, or at a CHANGE, which
  * the core must see before any later entry. Adds the applied proposals to done with rc set; the

@@ -18,8 +18,9 @@
 
 enum {
     HELD_SIZE_MAX = 64 << 20, /* log bytes cached in memory for followers */
-    /* Batches per loop iteration, so that a long replay does not delay heartbeats. */
+    /* The batches of a loop iteration and their time, so that heartbeats are not delayed. */
     RUNS_MAX = 8,
+    RUNS_MAX_US = 50 * 1000,
     CLOSING_MS = 5000,
 };
 
@@ -196,7 +197,14 @@ static void apply_failed(struct replicator *r, int rc)
 
 static void apply_ready(struct replicator *r)
 {
-    for (int runs = 0; runs < RUNS_MAX && can_apply(r); runs++) {
+    if (!can_apply(r))
+        return;
+    r->run.steady_us = r->io.steady_us;
+    r->run.clock_arg = r->io.arg;
+    r->run.until_us = r->io.steady_us ? r->io.steady_us(r->io.arg) + RUNS_MAX_US : 0;
+    for (int runs = 0;
+         runs < RUNS_MAX && can_apply(r) && (runs == 0 || !commit_batch_is_overdue(&r->run));
+         runs++) {
         struct proposal_queue done = {0};
         const int rc = commit_batch_step(&r->run, replicator_log_apply_to(r), &done);
         if (rc < 0) {
