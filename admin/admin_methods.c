@@ -12,6 +12,7 @@
 #include "admin/bulk/bulk_module.h"
 #include "admin/compliance/admin_file.h"
 #include "admin/compliance/admin_retention.h"
+#include "admin/compliance/admin_wall.h"
 #include "admin/compliance/compliance_search.h"
 #include "admin/compliance/compliance_work.h"
 #include "admin/compliance/export_api.h"
@@ -116,6 +117,7 @@ static const struct services_module *const modules[] = {
     &room_check_module,
     &admin_file_module,
     &file_check_module,
+    &admin_wall_module,
     &admin_sessions_module,
     &admin_device_password_module,
     &admin_setting_module,

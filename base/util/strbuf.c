@@ -75,20 +75,26 @@ void strbuf_add_number(struct strbuf *b, uint64_t number)
     strbuf_add(b, decimal_write(number, digits));
 }
 
-void strbuf_printf(struct strbuf *b, const char *format, ...)
+void strbuf_vprintf(struct strbuf *b, const char *format, va_list args)
 {
-    va_list args;
-    va_start(args, format);
-    const int size = vsnprintf(NULL, 0, format, args);
-    va_end(args);
+    va_list copy;
+    va_copy(copy, args);
+    const int size = vsnprintf(NULL, 0, format, copy);
+    va_end(copy);
     if (size < 0)
         abort(); /* an invalid format string is a bug */
 
     char *buffer = strbuf_reserve(b, (size_t)size);
-    va_start(args, format);
     (void)vsnprintf(buffer, (size_t)size + 1, format, args);
-    va_end(args);
     b->size += (size_t)size;
+}
+
+void strbuf_printf(struct strbuf *b, const char *format, ...)
+{
+    va_list args;
+    va_start(args, format);
+    strbuf_vprintf(b, format, args);
+    va_end(args);
 }
 
 void strbuf_consume(struct strbuf *b, size_t size)

@@ -6,6 +6,7 @@
  * if memory runs out, so check untrusted sizes against a limit first. */
 #pragma once
 
+#include <stdarg.h>
 #include <stdint.h>
 
 #include "base/util/span.h"
@@ -48,6 +49,8 @@ void strbuf_add_u64be(struct strbuf *b, uint64_t number);
 void strbuf_add_number(struct strbuf *b, uint64_t number); /* decimal */
 void strbuf_printf(struct strbuf *b, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
+void strbuf_vprintf(struct strbuf *b, const char *format, va_list args)
+    __attribute__((format(printf, 2, 0)));
 
 /* Removes the first `size` bytes (at most all). */
 void strbuf_consume(struct strbuf *b, size_t size);

@@ -271,6 +271,12 @@ verbs, _COMMAND_ *--help* a command's options, and *--help-all* every command.
 	Send a chat message from the cluster's domain. For an hour, no recipient gets a second
 	message with the same _ID_. The exit status is 1 if any recipient was refused.
 
+*wall add* _NAME_ _TEAM_ [_OTHER_|--domains _LIST_] [--dry-run] [--yes]
+	Stop all contact between two teams, or between a team and outside domains.
+
+*wall list*, *wall remove* _NAME_ [--yes], *wall test* _FROM_ _TO_
+	List the walls, remove one, or say whether a user may reach an address and why not.
+
 *file list* [_LINK_|--user _USER_|--room _ROOM_|--removed]
 	List uploaded files, newest first.
 

@@ -41,6 +41,7 @@ int im_lifecycle_open_worker(struct im *im, unsigned index)
     live_send_open(&w->live_send, w);
     live_receive_open(&w->live_receive, w);
     trace_open(&w->trace);
+    wall_presence_open(w);
     const int rc = feed_open(&w->feed, w);
     if (rc < 0) {
         free(w->outboxes);
@@ -154,6 +155,8 @@ void im_lifecycle_close_worker(struct im *im, unsigned index, void (*closed)(voi
     publication_close(w);
     temporary_presence_close(w);
     presentity_close(w);
+    wall_presence_close(w);
+    wall_audit_close(w);
     room_status_close(w);
     orphans_close(&w->orphans);
     degraded_mode_close(&w->degraded);

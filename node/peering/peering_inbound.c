@@ -18,6 +18,7 @@
 #include "node/peering/peering_stanza.h"
 #include "proto/rpc/rpc_message.h"
 #include "replication/apply/chat/apply_room.h"
+#include "replication/apply/compliance/apply_wall.h"
 #include "replication/apply/peer/apply_compare_state.h"
 #include "replication/apply/peer/apply_inbound.h"
 #include "replication/apply/refusal.h"
@@ -26,6 +27,7 @@
 #include "replication/read/read_identity.h"
 #include "replication/read/read_node.h"
 #include "replication/read/read_peer_room.h"
+#include "replication/read/read_wall.h"
 #include "replication/read/routing.h"
 
 #define INBOUND_NOT_HOME "the peer is not home to the sender"
@@ -401,7 +403,10 @@ static void inbound_describe(struct peering_inbound *s, const Peering__Frame *fr
     stored.mesh = row ? row->mesh : NULL;
     rpc_message_pack(&change.base, &given);
     rpc_message_pack(&stored.base, &known);
-    if (span_equal(strbuf_span(&known), strbuf_span(&given)))
+    if (read_node_has_level(s->context->view, LEVEL_WALLS))
+        change.walls = frame->walls;
+    if (span_equal(strbuf_span(&known), strbuf_span(&given)) &&
+        (change.walls ? read_wall_digest(change.walls) : 0) == (row ? row->walls_digest : 0))
         return;
     s->proposals++;
     peering_context_propose(s->context, &change, inbound_described, s);
@@ -472,6 +477,9 @@ static const Peering__Frame *inbound_unpack(struct peering_inbound *s, struct sp
     else if (frame->features &&
              peering__features__get_packed_size(frame->features) > INBOUND_FEATURES_MAX)
         inbound_fail(s, RPC_STATUS_INVALID_ARGUMENT, "the features are too large");
+    else if (frame->walls &&
+             store__wall_list__get_packed_size(frame->walls) > 2 * (size_t)APPLY_WALL_SIZE_MAX)
+        inbound_fail(s, RPC_STATUS_INVALID_ARGUMENT, "the walls are too large");
     else if (s->count + frame->n_items > 2 * (size_t)PEERING_CONTEXT_WINDOW_ITEMS ||
              s->size > 2 * (size_t)PEERING_CONTEXT_WINDOW_SIZE ||
              s->proposals > 2 * (size_t)INBOUND_PROPOSALS_MAX ||

@@ -30,6 +30,7 @@
 #include "replication/raft/level.h"
 #include "replication/read/read_node.h"
 #include "replication/read/read_peer.h"
+#include "replication/read/read_wall.h"
 #include "replication/replica.h"
 
 enum { SERVICE_TICK_MS = 200, SERVICE_SLOW_TICKS = 5, SERVICE_AUTHORITY_TICKS = 25 };
@@ -303,6 +304,8 @@ static void service_load(struct peering_service *s, bool has_links, struct arena
         info.cluster = peer_info_own(c->view, arena);
         info.mesh = info.authorities ? peer_mesh_own(c->view, arena) : NULL;
         info.features = service_features(c->view, &settings.federation, arena);
+        if (read_node_has_level(c->view, LEVEL_WALLS))
+            info.walls = read_wall_own(c->view, arena);
     }
     strbuf_clear(&c->info);
     rpc_message_pack(&info.base, &c->info);

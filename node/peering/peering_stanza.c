@@ -175,7 +175,8 @@ void peering_stanza_refused(struct im_worker *w, const Peering__Item *item,
     /* RFC 6121, 8.5.3.2.1. The room then removes an occupant whose leave was lost. */
     if (item->body_case == PEERING__ITEM__BODY_STANZA &&
         packet_kind_of(item->stanza->kind) == PACKET_GROUPCHAT &&
-        refusal_of(result) == REFUSAL_NO_SUCH_SESSION) {
+        (refusal_of(result) == REFUSAL_NO_SUCH_SESSION ||
+         refusal_of(result) == REFUSAL_WALLED)) {
         struct packet *p = remote_peer_packet_of(item->stanza, 0);
         delivery_bounce(w, p, "service-unavailable");
         packet_unref(p);
@@ -192,9 +193,10 @@ bool peering_stanza_needs_record(const struct im_worker *w, const Peering__Item 
 bool peering_stanza_is_recorded(struct im_worker *w, const Peering__Item *item,
                                 const Store__Result *result)
 {
-    if (refusal_of(result) == REFUSAL_BLOCKED || refusal_of(result) == REFUSAL_NO_SUCH_USER) {
+    if (refusal_of(result) == REFUSAL_BLOCKED || refusal_of(result) == REFUSAL_NO_SUCH_USER ||
+        refusal_of(result) == REFUSAL_WALLED) {
         struct packet *p = remote_peer_packet_of(item->stanza, 0);
-        delivery_bounce(w, p, "service-unavailable");
+        delivery_bounce(w, p, packet_refusal(result->reason));
         packet_unref(p);
     }
     return result->outcome == STORE__RESULT__OUTCOME__DONE;

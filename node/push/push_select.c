@@ -15,6 +15,7 @@
 #include "replication/read/read_conversation.h"
 #include "replication/read/read_privacy.h"
 #include "replication/read/read_room.h"
+#include "replication/read/read_wall_room.h"
 
 /* The work on one row. */
 struct select_job {
@@ -239,7 +240,9 @@ static bool select_in_room(struct select_job *job, const Admin__PushRoom *joined
     const struct span nick = span_text(occupant ? occupant->nick : joined->nick);
     /* A device that is connected, but has not joined again yet, is awake. */
     if (access != PUSH_ROOM_STALE && joined->entered_index < job->event->index &&
-        (occupant || !l || !l->has_client))
+        (occupant || !l || !l->has_client) &&
+        (occupant ||
+         !read_wall_room_excludes(job->view, span_text(job->event->row->user), user)))
         select_notify(job, device, l,
                       (struct push_select_notice){
                           .kind = select_kind_in_room(job, user, nick, occupant)});

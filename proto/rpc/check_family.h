@@ -49,6 +49,8 @@ static inline const struct check_family *check_family_at(size_t n)
         {CHECK_FAMILY_ROOMS, "Persistent rooms without an archive", true, CHECK_FAMILY_SCAN_S},
         {"files", "The virus scanner; peers that lack the rules for files", false,
          CHECK_FAMILY_REMOTE_S},
+        {"walls", "Peers that cannot enforce walls; users on both sides", true,
+         CHECK_FAMILY_SCAN_S},
         {"passwords", "The password policy", true, CHECK_FAMILY_REMOTE_S},
         {"security", "Values that are weaker than those of setup --secure", false,
          CHECK_FAMILY_REMOTE_S},

@@ -14,6 +14,7 @@ static const struct {
     {401, "not-authorized"},
     {403, "forbidden"},
     {403, "blocked"},
+    {403, "walled"},
     {404, "item-not-found"},
     {404, "remote-server-not-found"},
     {405, "feature-not-implemented"},

@@ -34,6 +34,8 @@
 #include "replication/apply/compliance/apply_expiry.h"
 #include "replication/apply/compliance/apply_holds.h"
 #include "replication/apply/compliance/apply_transient.h"
+#include "replication/apply/compliance/apply_wall.h"
+#include "replication/apply/compliance/apply_wall_follow.h"
 #include "replication/apply/peer/apply_move.h"
 #include "replication/apply/peer/apply_peer.h"
 #include "replication/apply/peer/apply_peer_accounts.h"
@@ -264,6 +266,7 @@ static const Store__Origin *applier_origin(const Store__Command *c)
     case STORE__COMMAND__BODY_HISTORY_RESTORE:
     case STORE__COMMAND__BODY_RETRACTION_STEP:
     case STORE__COMMAND__BODY_UPLOAD_CHANGE:
+    case STORE__COMMAND__BODY_WALL_CHANGE:
     case STORE__COMMAND__BODY_PROBE_CHANGE:
     case STORE__COMMAND__BODY_OBJECT_CHANGE:
     case STORE__COMMAND__BODY_PEER_CHANGE:
@@ -432,6 +435,9 @@ static void applier_dispatch_cluster(struct apply *a, const Store__Command *c)
     case STORE__COMMAND__BODY_RETRACTION_STEP:
         apply_retraction_step(a, c->retraction_step);
         return;
+    case STORE__COMMAND__BODY_WALL_CHANGE:
+        apply_wall_change(a, c->wall_change);
+        return;
     case STORE__COMMAND__BODY_TICKET_KEY_PUT:
         apply_ticket_put(a, c->ticket_key_put);
         return;
@@ -598,11 +604,15 @@ int applier_apply(struct statedb_batch *batch, uint64_t index,
             apply_session_note_refusal(&a);
         apply_move_follow_withdrawn(&a);
         apply_peer_accounts_follow(&a);
+        apply_wall_follow(&a);
         apply_counters_write(&a);
         applier_keep_result(&a, header);
     }
-    if (index % APPLY_TRIM_EVERY == 0)
+    if (index % APPLY_TRIM_EVERY == 0) {
+        apply_wall_follow_rooms(&a);
+        apply_counters_write(&a);
         apply_trim(&a);
+    }
     strbuf_done(&a.key);
     strbuf_done(&a.value);
     return a.rc;

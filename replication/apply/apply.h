@@ -54,6 +54,14 @@ struct apply_withdrawn {
     bool is_deleted;
 };
 
+/* A user whose teams have changed in the current command (apply_wall.h). */
+struct apply_regrouped {
+    struct apply_regrouped *next;
+    struct span user;
+    bool has_new_sides; /* of a wall */
+    bool is_announced;  /* peers need its directory entry again */
+};
+
 struct apply {
     struct statedb_batch *batch;
     const struct statedb_view *view; /* the batch's view: includes its writes */
@@ -68,8 +76,11 @@ struct apply {
     struct span domain;         /* default domain; SPAN_NONE until first used */
     struct apply_rehomed *rehomed;
     struct apply_withdrawn *withdrawn;
+    struct apply_regrouped *regrouped;
+    bool has_new_walls, has_new_wall_aliases;
     Store__PeerListRow *peers; /* NULL until first used */
     uint64_t peer;             /* the peer cluster that sent the command's item, or 0 */
+    uint64_t holder;           /* while a peer's user enters a room (UserRow), or 0 */
     uint32_t origin_hash;      /* while a spooled message is stored (ArchiveRow), or 0 */
     uint32_t feed_count;       /* feed rows of this entry so far */
     struct apply_counted counted[APPLY_COUNTED_MAX];
@@ -159,7 +170,8 @@ void apply_counters_put(struct apply *a, struct span user, Store__CountersRow *r
 void apply_counters_write(struct apply *a);
 void apply_counters_delete(struct apply *a, struct span user);
 
-/* As read_privacy_blocks(). A bare `user` who owns the requesting session means that session.
+/* As read_privacy_blocks(), without the walls. A bare `user` who owns the requesting session
+ * means that session.
  */
 bool apply_is_blocked(struct apply *a, struct span user, enum read_privacy_kind kind,
                       struct span address);

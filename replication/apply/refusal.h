@@ -97,8 +97,10 @@
     X(REFUSAL_TOO_MANY_SUBSCRIPTIONS, "too-many-subscriptions")                                \
     X(REFUSAL_TOO_MANY_TEAMS, "too-many-teams")                                                \
     X(REFUSAL_TOO_MANY_TOKENS, "too-many-tokens")                                              \
+    X(REFUSAL_TOO_MANY_WALLS, "too-many-walls")                                                \
     X(REFUSAL_TOO_OLD, "too-old")                                                              \
     X(REFUSAL_USER_IS_MOVING, "user-is-moving")                                                \
+    X(REFUSAL_WALLED, "walled")                                                                \
     X(REFUSAL_WRONG_DOMAIN, "wrong-domain")
 
 #define REFUSAL_CONSTANT(name, text) name,

@@ -152,6 +152,8 @@ static const struct command_level_rule level_rules[] = {
      5},
     {0, &store__object_op__descriptor, "leaver", 5},
     {STORE__COMMAND__BODY_UPLOAD_CHANGE, &store__command__descriptor, "upload_change", 5},
+    {STORE__COMMAND__BODY_WALL_CHANGE, &store__command__descriptor, "wall_change", 5},
+    {STORE__COMMAND__BODY_PEER_CHANGE, &store__peer_change__descriptor, "walls", 5},
     {0, &store__upload_row__descriptor, "size", 5},
     {0, &store__upload_row__descriptor, "message", 5},
     {0, &store__upload_row__descriptor, "is_archived", 5},

@@ -103,4 +103,6 @@ enum {
     LEVEL_DEVICE_PASSWORDS = 5,
     LEVEL_SSO_ONLY = 5,
     LEVEL_FILE_CONTROLS = 5, /* files can be removed, private and scanned */
+    LEVEL_WALLS = 5,
+    LEVEL_HOLDERS = 5, /* a later holder of an address has other occupant IDs */
 };

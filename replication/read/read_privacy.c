@@ -9,6 +9,7 @@
 #include "replication/read/read.h"
 #include "replication/read/read_compliance.h"
 #include "replication/read/read_core.h"
+#include "replication/read/read_wall.h"
 #include "replication/read/routing.h"
 #include "replication/state/keyspace.h"
 #include "replication/state/statedb.h"
@@ -222,6 +223,9 @@ int read_privacy_blocks(const struct statedb_view *view, struct span user,
                         enum read_privacy_kind kind, struct span address)
 {
     bool has_blocks = false;
+
+    if (read_wall_separates(view, user, address))
+        return 1;
     const int rc = privacy_read_counters(view, privacy_bare(user), &has_blocks);
     if (rc == 1)
         return read_privacy_stored_blocks(view, user, kind, address);

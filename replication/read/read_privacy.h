@@ -66,11 +66,11 @@ Store__PrivacyItem *read_privacy_new_block(struct arena *arena, char *address);
 int read_privacy_denies(const Store__PrivacyLists *lists, const Store__PrivacyList *list,
                         const struct read_privacy_query *query);
 
-/* Whether a user's lists, of either form, deny a stanza. If `user` is the full JID of a
- * session, that session's list decides. Otherwise a message is denied if all sessions deny it,
- * outbound presence if any does, and the rest by the default list. Returns 1 or 0. */
+/* Whether a wall or a user's lists, of either form, deny a stanza. If `user` is the full JID of
+ * a session, that session's list decides. Otherwise a message is denied if all sessions deny
+ * it, outbound presence if any does, and the rest by the default list. Returns 1 or 0. */
 int read_privacy_blocks(const struct statedb_view *view, struct span user,
                         enum read_privacy_kind kind, struct span address);
-/* The same if the lists are known to be stored; otherwise 0. */
+/* The same without the walls, if the lists are known to be stored; otherwise 0. */
 int read_privacy_stored_blocks(const struct statedb_view *view, struct span user,
                                enum read_privacy_kind kind, struct span address);

@@ -36,9 +36,18 @@
     X(KEYSPACE_CLUSTER_GRACE, 'G')                                                             \
     X(KEYSPACE_CLUSTER_EXPIRY, 'E')                                                            \
     X(KEYSPACE_CLUSTER_GENERATIONS, 'I')                                                       \
+    X(KEYSPACE_CLUSTER_WALL, 'W')                                                              \
     X(KEYSPACE_CLUSTER_TIME, 'T')                                                              \
     X(KEYSPACE_CLUSTER_READ_BASELINE, 'L')
 enum keyspace_cluster { KEYSPACE_CLUSTER_TAGS(KEYSPACE_TAG_CONSTANT) };
+
+/* After KEYSPACE_CLUSTER_WALL (read_wall.h). */
+#define KEYSPACE_WALL_TAGS(X)                                                                  \
+    X(KEYSPACE_WALL_HEAD, 'h')                                                                 \
+    X(KEYSPACE_WALL_TABLE, 'l')                                                                \
+    X(KEYSPACE_WALL_TEAM, 't') /* a team's label */                                            \
+    X(KEYSPACE_WALL_DOMAIN, 'd')
+enum keyspace_wall { KEYSPACE_WALL_TAGS(KEYSPACE_TAG_CONSTANT) };
 
 /* The family `mentions`: the byte between the texts `named` and `user`. The tags of
  * objects and contact groups are in the same place, after an empty `named`. */

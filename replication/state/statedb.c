@@ -49,7 +49,9 @@ int statedb_open(const char *path, bool may_create, struct statedb **ret_db, str
     struct statedb *db = mem_zeroed(1, sizeof(*db));
     rwlock_init(&db->lock);
     rwlock_init(&db->memo.lock);
+    rwlock_init(&db->walls.lock);
     db->settings_version = 1;
+    atomic_cell_set(&db->walls.version, 1);
     db->base = base;
     db->view.db = db->batch.db = db->batch.view.db = db;
     db->batch.view.batch = &db->batch;
@@ -74,6 +76,8 @@ void statedb_close(struct statedb *db)
     rwlock_done(&db->lock);
     rwlock_done(&db->memo.lock);
     free(db->memo.value);
+    rwlock_done(&db->walls.lock);
+    statedb_memo_clear_walls(&db->walls);
     free(db);
 }
 
@@ -86,6 +90,7 @@ struct statedb_disk *statedb_exchange(struct statedb *db, struct statedb_disk *b
     db->base = base;
     db->rows = db->sealed = (struct row_table){0};
     db->settings_version++;
+    (void)atomic_cell_raise(&db->walls.version, 1);
     for (size_t i = 0; i < STATEDB_MEMO_USERS; i++)
         (void)atomic_cell_raise(&db->user_versions[i], 1);
     atomic_cell_set(&db->index, base->applied.index);
@@ -365,6 +370,15 @@ static void batch_raise_user_versions(struct statedb *db, const struct row_table
     }
 }
 
+static void batch_raise_wall_version(struct statedb *db, const struct row_table_order *order)
+{
+    for (size_t i = 0; i < order->count; i++) {
+        const struct span key = row_table_key(order->rows[i]); /* the tag follows the group */
+        if (key.size > sizeof(uint32_t) && key.ptr[sizeof(uint32_t)] == KEYSPACE_CLUSTER_WALL)
+            (void)atomic_cell_raise(&db->walls.version, 1);
+    }
+}
+
 int statedb_batch_commit(struct statedb_batch *b, uint64_t index, uint64_t term)
 {
     struct statedb *db = b->db;
@@ -382,6 +396,7 @@ int statedb_batch_commit(struct statedb_batch *b, uint64_t index, uint64_t term)
             db->settings_version++;
         batch_raise_user_versions(db, &b->rows.order[KEYSPACE_ITEMS]);
         batch_raise_user_versions(db, &b->rows.order[KEYSPACE_BLOCKS]);
+        batch_raise_wall_version(db, &b->rows.order[KEYSPACE_CLUSTER]);
         row_table_take(&db->rows, &b->rows);
         atomic_cell_set(&db->index, index);
         rwlock_leave(&db->lock);

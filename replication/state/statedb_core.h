@@ -42,6 +42,7 @@ struct statedb {
     struct statedb_batch batch;
     struct row_cache cache; /* of the database, for reads through the batch */
     struct statedb_memo memo;
+    struct statedb_memo_walls walls;
 
     /* Guards the seven fields below and the base's last keys. Only the owning thread changes
      * them, except for the row order and the observer. The two cells are read without the lock.

@@ -22,3 +22,19 @@ uint64_t statedb_memo_version(const struct statedb_view *view)
     rwlock_leave(&view->db->lock);
     return version;
 }
+
+struct statedb_memo_walls *statedb_memo_walls(const struct statedb_view *view)
+{
+    return view->batch ? NULL : &view->db->walls;
+}
+
+void statedb_memo_clear_walls(struct statedb_memo_walls *walls)
+{
+    void *value = NULL;
+
+    for (size_t at = 0; hashmap_next(&walls->sides, &at, NULL, &value);)
+        free(value);
+    hashmap_done(&walls->sides);
+    hashmap_done(&walls->addresses);
+    walls->sides = walls->addresses = (struct hashmap){0};
+}

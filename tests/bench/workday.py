@@ -3,7 +3,8 @@
 """A working day on three nodes, beside the previous release and three ejabberd nodes: five
 operations of real clients (day), the same nodes under bare loads (bare), large rooms (rooms), push
 notifications (push), a client's memory (memory), all clients at once (bursts, slow_readers), and
-an import (imports). By name: 25,000 clients (scale), and an hour of mixed load (soak).
+an import (imports). By name: 25,000 clients (scale), an hour of mixed load (soak), and the day
+behind 100 walls (walls).
 The figures go to build/bench/workday.json."""
 
 import argparse
@@ -22,7 +23,7 @@ import machine
 import versus
 import workday_bursts
 import workday_push
-from accounts import portable
+from accounts import names, portable
 from ejabberd_cluster import EjabberdCluster
 from load_run import Load
 from matrix import DAILY
@@ -34,7 +35,8 @@ GROUP = 101  # everybody has 100 contacts
 OPERATIONS = ("login", "joins", "status", "chat", "room")
 CPU_FACTOR = LATENCY_FACTOR = 1.1  # against the release
 BYSTANDER_FACTOR, CLIENT_KB = 3, 40
-BYSTANDERS = 100
+BYSTANDERS = WALLS = 100
+WALL_FACTORS = {"current": 1.03, "walled": 1.15}
 BURST_FIELDS = ("seconds", "each", "cpu_ms", "p50_ms", "p99_ms", "max_ms", "peak_mb", "faults")
 BURST_FACTORS = {
     "_p99_ms": 0.03,
@@ -133,6 +135,38 @@ def day(options: argparse.Namespace, results: dict[str, Figures]) -> list[Check]
         if current and peer:
             checks.append((f"{cpu} against ejabberd", current[cpu] / peer[cpu], 1))
     return checks
+
+
+def build_walls(node: Any, users: int, group: int) -> None:
+    """Each group of contacts is a team, and is separated from a third of 100 other teams."""
+    for first in range(0, users, group):
+        node.ctl("team", "join", f"group{first // group}", *names(first + group)[first:])
+    for number in range(WALLS):
+        node.ctl("team", "join", f"other{number}")
+        node.ctl("wall", "add", f"w{number}", f"group{number % 3}", f"other{number}", "--yes")
+
+
+def walls(options: argparse.Namespace, results: dict[str, Figures]) -> list[Check]:
+    """The day with 100 walls that cover every user and stop nothing, and without walls."""
+    group, sides = options.contacts + 1, ("walled", "current", "baseline")
+    users, rounds = 3 * group, {side: list[Figures]() for side in sides}
+    with contextlib.ExitStack() as stack:
+        clusters = {s: stack.enter_context(started(s, users, group, options)) for s in rounds}
+        build_walls(clusters["walled"].nodes[0], users, group)
+        for _ in range(options.rounds):
+            for side, cluster in clusters.items():
+                machine.wait_quiet(3, 0.15)
+                load = {"users": users, "group": group, "count": options.count, "inflight": 8}
+                rounds[side].append(run(cluster, "workday", **load))
+    for side, runs in rounds.items():
+        for field in (f"{name}_{end}" for name in OPERATIONS for end in ("cpu_us", "p50_ms")):
+            results.setdefault(side, {})[field] = statistics.median(one[field] for one in runs)
+    return [
+        (f"{cpu} of {side} against the release", results[side][cpu] / results["baseline"][cpu],
+         most)
+        for side, most in WALL_FACTORS.items()
+        for cpu in (f"{name}_cpu_us" for name in OPERATIONS)
+    ]
 
 
 def large_room(cluster: Any, users: int, figures: Figures) -> list[Check]:
@@ -360,7 +394,7 @@ def soak(options: argparse.Namespace, results: dict[str, Figures]) -> list[Check
 
 
 USUAL = (day, bare, rooms, push, memory, bursts, slow_readers, imports)
-STAGES = {stage.__name__: stage for stage in (*USUAL, scale, soak)}
+STAGES = {stage.__name__: stage for stage in (*USUAL, scale, soak, walls)}
 
 
 def main() -> int:

@@ -73,6 +73,9 @@ VALUES = {
     "SharedFile.link": "0" * 32,
     "Team.other": "x",
     "Team_Link.team": "y",
+    "Wall.domains": ["*"],
+    "Wall.from": "alice",
+    "Wall.to": "alice",
     "User_Create.user": "carol",
 }
 # One of several ways to complete a request. None of these fields is always required.
@@ -86,6 +89,8 @@ CHOSEN = {
     "Message_Send": ["user"],
     "Retention_Preview": ["policy"],
     "Room_Update": ["options"],
+    "Wall_Add": ["domains"],
+    "Wall_Preview": ["domains"],
     "Webhook_Create": ["user"],
 }
 # The refusal of a complete request, where this test lacks the state or the value that it needs.

@@ -40,7 +40,7 @@ from people import (
     with_settings,
 )
 from provisioning import ctl_json
-from server import DOMAIN
+from server import DOMAIN, PASSWORD
 from upgrade_site import admin_call, admin_session
 from wire import CLIENT, show
 
@@ -429,6 +429,28 @@ def an_administrator_removes_every_address_that_the_room_lists():
     shown = ctl("room", "show", room).stdout
     expect(shown.count("other.example") == 1 and "outcast" in shown, shown)
     refused("not served", "room", "affiliate", room, "erin@other.example", "member")
+
+
+@case
+def the_next_holder_of_an_address_has_another_occupant_id():
+    owner, name = people("owner", "leaver")
+    room = create(online(owner), persistentroom="1")
+
+    def occupant_id():
+        wire = online(name)
+        found = entered(wire, room, "Same").me.find("{urn:xmpp:occupant-id:0}occupant-id").get("id")
+        say(wire, room, found)
+        heard = hear(wire, room, found)[0]
+        expect(heard.find("{urn:xmpp:occupant-id:0}occupant-id").get("id") == found)
+        wire.leave()
+        return found
+
+    seen = {occupant_id(), occupant_id()}
+    for count in (2, 3):
+        server().ctl("user", "remove", name, "--erase", "--yes")
+        server().insist("user", "add", name, "--password-stdin", stdin=PASSWORD.format(name))
+        seen.add(occupant_id())
+        expect(len(seen) == count, seen)
 
 
 if __name__ == "__main__":

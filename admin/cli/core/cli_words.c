@@ -129,6 +129,7 @@ const struct cli_words_noun cli_words_nouns[] = {
     {"room", "Chat rooms and their members"},
     {"message", "Send a message to a user, team or room"},
     {"file", "Uploaded files"},
+    {"wall", "Ethical walls between teams"},
     {"webhook", "Secret URLs through which programs post messages"},
     {"announce", "Send a message to everybody"},
     {"archive", "Retention, holds, export and purge of messages"},

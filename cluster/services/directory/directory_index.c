@@ -18,6 +18,7 @@
 #include "replication/read/read.h"
 #include "replication/read/read_object.h"
 #include "replication/read/read_peer.h"
+#include "replication/read/read_wall.h"
 #include "replication/state/statedb.h"
 
 enum { INDEX_NAME_MAX = 64 }; /* bytes that decide the order */
@@ -323,7 +324,8 @@ struct index_search {
     struct index_hit *hits;
     size_t count, wanted, capacity;
     uint64_t total, passed;
-    bool is_cut; /* hits[wanted - 1] is a bound */
+    bool is_walled; /* the reader is on a side of a wall */
+    bool is_cut;    /* hits[wanted - 1] is a bound */
 };
 
 static bool index_probe_finds(const struct directory_terms_probe *probe,
@@ -397,6 +399,12 @@ static bool index_add_hit(struct index_search *s, struct index_hit hit)
     return true;
 }
 
+static bool index_is_hidden(const char *address, void *arg)
+{
+    const struct index_search *s = arg;
+    return s->is_walled && read_wall_separates(s->view, s->query->reader, span_text(address));
+}
+
 static bool index_offer_remote(size_t clause, const char *term,
                                const struct term_segment_user *user, void *arg)
 {
@@ -422,6 +430,7 @@ static void index_search_remote(const struct directory_index *index, struct inde
         .is_by_term = q->order == DIRECTORY_INDEX_BY_TERM,
         .wanted = s->wanted,
         .offer = index_offer_remote,
+        .is_hidden = s->is_walled ? index_is_hidden : NULL,
         .arg = s};
 
     if (!(q->without & DIRECTORY_INDEX_REMOTE))
@@ -452,6 +461,8 @@ static void index_consider(struct index_search *s, size_t clause,
     for (size_t i = 0; i < clause; i++)
         if (index_meets_all(record, &q->clauses[i]))
             return;
+    if (index_is_hidden(record->address, s))
+        return;
     if (span_compare(span_text(record->address), q->after) <= 0) {
         s->passed++;
         return;
@@ -517,7 +528,9 @@ int directory_index_search(const struct statedb_view *view,
                            struct directory_index_result *ret_result)
 {
     struct directory_index *index = index_of(view);
-    struct index_search s = {.query = query, .view = view, .arena = arena};
+    const struct read_wall_sides sides = read_wall_sides(view, query->reader);
+    struct index_search s = {
+        .query = query, .view = view, .arena = arena, .is_walled = read_wall_has_side(&sides)};
 
     *ret_result = (struct directory_index_result){0};
     if (!index)

@@ -74,8 +74,9 @@ enum directory_index_order {
  * must be by clause or by term, ascending, and without `after`, states or roles. */
 struct directory_index_query {
     struct directory_terms_clause clauses[DIRECTORY_INDEX_CLAUSES_MAX];
-    unsigned without;  /* leaves out users with one of these flags */
-    struct span after; /* and addresses up to this one */
+    unsigned without;   /* leaves out users with one of these flags */
+    struct span after;  /* and addresses up to this one */
+    struct span reader; /* and users whom a wall separates from this address */
     /* Bits by enum login_reason and enum rpc_role: leaves out users with these. */
     uint32_t without_states, without_roles;
     struct directory_login_policy policy; /* for the states */

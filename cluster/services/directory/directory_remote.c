@@ -164,6 +164,7 @@ void directory_remote_done(struct directory_remote *r)
 /* ---- Searching -------------------------------------------------------------------------- */
 
 struct remote_search {
+    uint64_t hidden_count;
     const struct directory_remote_query *query;
     const struct term_segment *segment;
     size_t clause, offered;
@@ -225,6 +226,10 @@ static bool remote_offer(uint32_t number, const char *term, void *arg)
     struct remote_search *s = arg;
     const struct term_segment_user user = term_segment_user(s->segment, number);
 
+    if (s->query->is_hidden && s->query->is_hidden(user.address, s->query->arg)) {
+        s->hidden_count++;
+        return true;
+    }
     return s->query->offer(s->clause, term, &user, s->query->arg) &&
            ++s->offered < s->query->wanted;
 }
@@ -267,7 +272,7 @@ static uint64_t remote_search_segment(struct remote_search *s)
         if (total == 0)
             memset(s->earlier.words, 0, word_count * sizeof(uint64_t));
         const uint64_t count = remote_match(s, clause, word_count);
-        if (count > 0 && s->query->wanted > 0)
+        if (count > 0 && (s->query->wanted > 0 || s->query->is_hidden))
             remote_offer_matches(s, clause->first);
         total += count;
     }
@@ -281,10 +286,12 @@ uint64_t directory_remote_search(const struct directory_remote *r,
     uint64_t total = 0;
 
     s->query = query;
+    s->hidden_count = 0;
     for (size_t i = 0; i < r->count; i++) {
         s->segment = r->segments[i];
         total += remote_search_segment(s);
     }
+    total -= MIN(total, s->hidden_count);
     free(s);
     return total;
 }

@@ -13,6 +13,7 @@
 #include "replication/read/read.h"
 #include "replication/read/read_identity.h"
 #include "replication/read/read_peer.h"
+#include "replication/read/read_wall.h"
 
 /* Attributes; an entry has at most one of the two. */
 #define PEER_USER_NO_SEARCH  "no_search"
@@ -122,7 +123,8 @@ void peer_user_describe(const struct statedb_view *view, Peering__DirectoryEntry
         return;
     const char *version = read_peer_attribute(entry, APPLY_OWN_ENTRY_VERSION);
     const char *moved = read_peer_attribute(entry, APPLY_OWN_ENTRY_MOVED);
-    entry->attributes = arena_zeroed(arena, (SHARED_COUNT + 3) * sizeof(void *));
+    const char *teams = read_peer_attribute(entry, READ_WALL_ATTRIBUTE);
+    entry->attributes = arena_zeroed(arena, (SHARED_COUNT + 4) * sizeof(void *));
     entry->n_attributes = 0;
     entry->keys = arena_zeroed(arena, SHARED_KEYS_MAX * sizeof(void *));
     for (size_t i = 0; i < SHARED_COUNT; i++) {
@@ -141,6 +143,8 @@ void peer_user_describe(const struct statedb_view *view, Peering__DirectoryEntry
             shared_add_number(entry, line->number, arena);
     if (version)
         shared_add(entry, APPLY_OWN_ENTRY_VERSION, version, arena);
+    if (teams)
+        shared_add(entry, READ_WALL_ATTRIBUTE, teams, arena);
     if (moved)
         shared_add(entry, APPLY_OWN_ENTRY_MOVED, moved, arena);
     const unsigned policy = peer_user_policy(view);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The directory attributes of users, as they are sent to peer clusters and read back from the
- * entries of peers. Only what a directory search shows is shared.
+ * entries of peers. Only what a directory search shows is shared, and the labels of teams
+ * (read_wall.h).
  *
  * Results live in the arena. Threads: any. */
 #pragma once

@@ -30,7 +30,8 @@ static void actor_msg_deliver_to(struct actor_msg *n, struct span user)
 {
     struct im_worker *w = n->worker;
     if (n->kind < ACTOR_MSG_RESERVE && !im_is_local(w->im, user)) {
-        remote_domain_take(w, user, n);
+        if (!wall_presence_stops_remote(w, user, n))
+            remote_domain_take(w, user, n);
         return;
     }
     if ((n->kind == ACTOR_MSG_PRESENCE || n->kind == ACTOR_MSG_PROBE) &&
@@ -46,7 +47,10 @@ static void actor_msg_deliver_to(struct actor_msg *n, struct span user)
         delivery_bounced(w, user, n->packet, n->reason);
         break;
     case ACTOR_MSG_PRESENCE:
-        availability_received(w, user, n->presence, n->is_directed);
+        if (n->is_withdrawal)
+            wall_presence_receive(w, user, n);
+        else
+            availability_received(w, user, n->presence, n->is_directed);
         break;
     case ACTOR_MSG_PROBE:
         availability_probed(w, user, n->presence->from, n->since_ms);
@@ -81,6 +85,9 @@ static void actor_msg_deliver_to(struct actor_msg *n, struct span user)
     case ACTOR_MSG_UNBLOCKED:
     case ACTOR_MSG_HIDDEN:
         block_change_receive(w, user, n);
+        break;
+    case ACTOR_MSG_WALLED:
+        wall_presence_receive(w, user, n);
         break;
     }
 }

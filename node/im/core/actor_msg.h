@@ -42,6 +42,7 @@ enum actor_msg_kind {
     ACTOR_MSG_BLOCKED,   /* presence->from has blocked this user */
     ACTOR_MSG_UNBLOCKED, /* presence->from has unblocked this user */
     ACTOR_MSG_HIDDEN, /* unavailable presence of a resource that this user has just blocked */
+    ACTOR_MSG_WALLED, /* a new wall hides this user from presence->from */
 };
 
 struct actor_msg {
@@ -56,6 +57,7 @@ struct actor_msg {
     uint64_t since_ms;  /* probe: see availability_probed() */
     bool is_held;       /* ACTOR_MSG_ROOM: it waits for a message of its sender */
     bool is_directed;   /* presence: deliver regardless of subscription */
+    bool is_withdrawal; /* unavailable presence that crosses a new wall */
     /* ACTOR_MSG_TAKEN and ACTOR_MSG_RESERVED: stanza n of session sender_id, and the recipient
      * and its sequence number. */
     char sender_id[SESSION_ID_SIZE];

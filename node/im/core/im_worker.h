@@ -18,9 +18,11 @@
 #include "node/im/message/position_batch.h"
 #include "node/im/message/push_trigger.h"
 #include "node/im/message/trace.h"
+#include "node/im/message/wall_audit.h"
 #include "node/im/presence/presentity.h"
 #include "node/im/presence/publication.h"
 #include "node/im/presence/temporary_presence.h"
+#include "node/im/presence/wall_presence.h"
 #include "node/im/remote/remote_call.h"
 #include "node/im/room/room_catchup.h"
 #include "node/im/room/room_table.h"
@@ -106,6 +108,8 @@ struct im_worker {
     struct presentity_leases leases;
     struct temporary_presence temporary;
     struct group_backlog groups;
+    struct wall_presence walls;
+    struct wall_audit refusals;
     SLIST_HEAD(, hub_link) hubs;
     struct xmpp_logout *logouts; /* owned by the XMPP front ends; NULL while none needs it */
     bool will_close;             /* im_lifecycle_prepare_close() */

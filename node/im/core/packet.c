@@ -60,6 +60,7 @@ static void packet_take_room(const Store__MessageRow *row, struct packet *fields
     const struct span sent_to = packet_is_message(fields) ? fields->to : fields->origin_id;
     fields->room = span_first(sent_to, span_index(sent_to, '/'));
     fields->nick = packet_optional(row->room->nick);
+    fields->holder = row->room->holder;
     fields->is_subject = row->room->is_subject;
     fields->is_address_shown = row->kind & READ_CONVERSATION_SENDER_SHOWN;
     fields->host_index = row->room->host_index;
@@ -162,6 +163,7 @@ void packet_borrow_row(const struct packet *p, struct packet_row *ret_row)
         row->session_id = (ProtobufCBinaryData){PACKET_SENDER_SIZE, UNCONST(p->sender_id)};
     store__room_message__init(&ret_row->room);
     ret_row->room.nick = packet_borrowed(p->nick);
+    ret_row->room.holder = p->holder;
     row->room = span_is_none(p->room) ? NULL : &ret_row->room;
 }
 
@@ -176,7 +178,8 @@ const char *packet_reason(const char *word)
                                           "forbidden",
                                           "not-acceptable",
                                           "not-moved",
-                                          "too-old"};
+                                          "too-old",
+                                          "walled"};
     for (size_t i = 0; i < COUNT_OF(reasons); i++)
         if (strcmp(word, reasons[i]) == 0)
             return reasons[i];
@@ -197,6 +200,7 @@ const char *packet_refusal(const char *reason)
         {REFUSAL_NOT_OCCUPANT, "not-acceptable"},
         {REFUSAL_NOT_MOVED, "not-moved"},
         {REFUSAL_TOO_OLD, "too-old"},
+        {REFUSAL_WALLED, "walled"},
         {REFUSAL_NO_SUCH_ROOM, "item-not-found"},
         {REFUSAL_NO_SUCH_OCCUPANT, "item-not-found"},
         {REFUSAL_NO_VOICE, "forbidden"},

@@ -84,6 +84,7 @@ struct packet {
      * if the room itself sends). Recipients see room/nick as the sender. In a transient
      * request, `to` is the real JID and origin_id the JID that it was addressed to. */
     struct span room, nick;
+    uint64_t holder;       /* the sender's, for its occupant ID (Store__UserRow) */
     uint32_t only_role;    /* from a client: only for this Store__RoomRole; 0: for all */
     bool is_subject;       /* sets the room's subject */
     bool is_own;           /* PACKET_ROOM: concerns the recipient itself */

@@ -16,6 +16,7 @@
 #include "node/im/session/claim.h"
 #include "replication/commit_interest.h"
 #include "replication/read/read.h"
+#include "replication/read/read_wall.h"
 #include "replication/replica.h"
 
 struct user *user_find(struct im_worker *w, struct span name)
@@ -355,7 +356,8 @@ enum read_privacy_kind user_packet_kind(const struct packet *p)
 
 bool user_blocks_packet(struct user *u, const struct packet *p)
 {
-    if (user_blocks(u, user_packet_kind(p), p->from))
+    if (read_wall_separates(im_view(u->worker->im), user_name(u), p->from) ||
+        user_blocks(u, user_packet_kind(p), p->from))
         return true;
     const struct live_session *l = u->privacy ? user_live(u, im_resource(p->to)) : NULL;
     return l && user_filters(u, l, user_packet_kind(p), p->from);
@@ -410,6 +412,7 @@ struct user *user_made(struct im_worker *w, struct span name)
     u = mem_zeroed(1, sizeof(*u));
     u->worker = w;
     u->name = mem_text(name.ptr, name.size);
+    u->wall_version = read_wall_version(im_view(w->im));
     u->reap.deliver = user_reap;
     u->reap.discard = user_discard;
     hashmap_set(&w->users, name, u);
@@ -479,6 +482,7 @@ void user_free(struct user *u)
         live_session_done(u->published);
     free(u->published);
     hashmap_done(&u->ended_lists);
+    hashmap_done(&u->walled);
     presence_unref(u->occupation);
     free(u->subscribers);
     free(u->name);

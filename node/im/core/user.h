@@ -54,6 +54,8 @@ struct user {
     struct subscribers *subscribers; /* while the roster is not loaded; may be NULL */
     struct hashmap rows;             /* index, 8 bytes, to struct user_row */
     struct hashmap seen_remote; /* remote full JIDs that local clients see: remote_presence.h */
+    struct hashmap walled;      /* contacts behind a wall: wall_presence.h */
+    uint64_t wall_version;      /* read_wall_version() at which they were last compared */
     SLIST_HEAD(, session_request) requests; /* binds and resumes in progress */
     size_t pending;                         /* outstanding answers that need this struct */
     struct abandoned_session *abandoned;    /* a list; each counts as pending */
@@ -117,7 +119,8 @@ bool user_session_blocks(struct user *u, const struct live_session *l,
                          enum read_privacy_kind kind, struct span address);
 /* The same for all sessions of the user; without any, for the default list. */
 bool user_blocks(struct user *u, enum read_privacy_kind kind, struct span address);
-/* The same for an inbound packet. If it is addressed to a session, that one decides. */
+/* The same for an inbound packet, which a wall may deny too. If it is addressed to a session,
+ * that one decides. */
 bool user_blocks_packet(struct user *u, const struct packet *p);
 enum read_privacy_kind user_packet_kind(const struct packet *p);
 /* The same for outbound presence. Unavailable presence passes lists that are ahead of the

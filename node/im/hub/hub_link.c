@@ -330,6 +330,21 @@ void hub_link_reauthorize(struct im_worker *w, struct span user, struct span con
     }
 }
 
+static void hub_link_reauthorize_all_done(struct hub_link_call *call, bool is_closed)
+{
+    if (!is_closed)
+        watcher_reauthorize_all(call->hub);
+}
+
+void hub_link_reauthorize_all(struct im_worker *w)
+{
+    SLIST_EACH (link, &w->hubs, entry) {
+        struct hub_link_note *n = hub_link_note_new(SPAN_NONE, SPAN_NONE);
+        n->call.done = hub_link_reauthorize_all_done;
+        hub_link_emit(link, &n->call);
+    }
+}
+
 /* ---- Lifecycle -------------------------------------------------------------------------- */
 
 static void hub_link_attach_run(struct hub_link_call *call)

@@ -82,6 +82,8 @@ void hub_link_lamp_leased(struct im_worker *w, struct span user);
 /* The user's roster item for the contact changed. With SPAN_NONE: the account or its block
  * list. Any worker may report any user. */
 void hub_link_reauthorize(struct im_worker *w, struct span user, struct span contact);
+/* The same for all watchers, after a change of the walls. */
+void hub_link_reauthorize_all(struct im_worker *w);
 
 /* Passes input from other nodes to the worker's publications and to the hubs' tables. */
 void hub_link_set_peer(struct im_worker *w, struct record_peers_node node);

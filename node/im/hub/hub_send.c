@@ -132,7 +132,7 @@ static void hub_send_transient(struct hub_send_call *c, struct im_worker *w)
     const struct packet *p = c->packet;
     assert(p->has_no_content); /* this path passes the compliance record by */
     if (read_privacy_blocks(im_view(w->im), p->from, READ_PRIVACY_OTHER, p->to) != 0) {
-        hub_send_finish(c, ERR_DENIED, "blocked");
+        hub_send_finish(c, ERR_DENIED, wall_audit_refuses(w, p) ? "walled" : "blocked");
         return;
     }
     if (hub_send_has_no_addressee(w, p)) {

@@ -28,6 +28,7 @@ struct im_hub {
     struct presence_state *offline; /* shared by all users who are offline */
     struct hashmap changed_users;   /* subscribers to authorize again at `sweep` */
     struct wheel_timer sweep;
+    uint64_t wall_version; /* read_wall_version() when all watchers were last authorized */
     struct watcher *next_watcher; /* of the iteration in progress */
     bool has_failed_request;      /* a subscription request is to be repeated at `sweep` */
 
@@ -64,3 +65,4 @@ void im_hub_receive_record(struct im_hub *hub, uint64_t from, const Live__Record
 void watcher_set_state(struct im_hub *hub, struct span user, struct presence_state *state,
                        uint32_t access);
 void watcher_reauthorize(struct im_hub *hub, struct span user, struct span contact);
+void watcher_reauthorize_all(struct im_hub *hub);

@@ -16,6 +16,7 @@
 #include "node/im/presence/presentity.h"
 #include "proto/presence/call_state.h"
 #include "proto/presence/peer_state.h"
+#include "replication/read/read_wall.h"
 
 /* A sweep visits every watcher, so account changes are batched. */
 enum { WATCHER_SWEEP_MS = 200, WATCHER_REQUEST_AGAIN_MS = 3000 };
@@ -194,10 +195,16 @@ static void watcher_request(const struct watcher *w)
     hub_send_subscription(request->hub, &ask, watcher_requested, request);
 }
 
+static bool watcher_has_new_walls(const struct im_hub *hub)
+{
+    return hub->wall_version != read_wall_version(im_view(hub->im));
+}
+
 static unsigned watcher_visit_swept(struct watcher *w, const void *changed_users)
 {
     /* A remote contact's account changes here when the contact moves to this cluster. */
     const bool is_concerned =
+        watcher_has_new_walls(w->group->hub) ||
         (w->subscriber.size && hashmap_find(changed_users, w->subscriber)) ||
         (watcher_group_is_remote(w->group) &&
          hashmap_find(changed_users, watcher_presentity(w)));
@@ -212,6 +219,7 @@ static void watcher_sweep(struct wheel_timer *t, void *arg)
     (void)t;
     struct im_hub *hub = arg;
     CLEANUP(strbuf_done) struct strbuf names = {0}; /* callbacks may change the map */
+    const uint64_t wall_version = read_wall_version(im_view(hub->im));
     struct span name;
     for (size_t position = 0; hashmap_next(&hub->groups, &position, &name, NULL);) {
         strbuf_add(&names, name);
@@ -221,6 +229,7 @@ static void watcher_sweep(struct wheel_timer *t, void *arg)
         name = span_text(names.data + at);
         watcher_each(hub, name, watcher_visit_swept, &hub->changed_users);
     }
+    hub->wall_version = wall_version;
     hub->has_failed_request = false;
     hashmap_done(&hub->changed_users);
     hub->changed_users = (struct hashmap){0};
@@ -254,6 +263,12 @@ void watcher_reauthorize(struct im_hub *hub, struct span user, struct span conta
     watcher_sweep_later(hub, WATCHER_SWEEP_MS);
 }
 
+void watcher_reauthorize_all(struct im_hub *hub)
+{
+    wheel_cancel(loop_wheel(hub->loop), &hub->sweep); /* it may be set for much later */
+    watcher_sweep_later(hub, 0);
+}
+
 /* ---- State ------------------------------------------------------------------------------ */
 
 static unsigned watcher_authorize_first(struct watcher *w)
@@ -271,6 +286,9 @@ static unsigned watcher_visit_state(struct watcher *w, const void *is_changed)
     unsigned changes = 0;
     if (watcher_wanted_access(w))
         changes = w->awaits_home ? watcher_authorize_first(w) : watcher_authorize(w);
+    else if (read_wall_exists(im_view(w->group->hub->im)) &&
+             watcher_has_new_walls(w->group->hub))
+        changes = watcher_authorize(w);
     return changes |
            (*(const bool *)is_changed && w->permission == WATCHER_ACTIVE ? WATCHER_CHANGED_STATE
                                                                          : 0U);

@@ -277,6 +277,10 @@ void delivery_live(struct im_worker *w, struct span user, struct packet *p,
             (void)delivery_early(w, p, after_index);
         return;
     }
+    if (wall_audit_refuses(w, p)) {
+        delivery_bounce(w, p, "walled");
+        return;
+    }
     struct user *u = user_find(w, user);
     if (u && user_blocks_packet(u, p)) {
         delivery_bounce(w, p, "service-unavailable");

@@ -19,6 +19,7 @@
 #include "node/im/stream/session_output.h"
 #include "node/im/sync/live_send.h"
 #include "replication/read/read.h"
+#include "replication/read/read_wall.h"
 
 /* ---- Sending -------------------------------------------------------------------------- */
 
@@ -51,7 +52,7 @@ static void availability_send(struct user *u, const struct live_session *l, stru
                               const struct presence *p, uint64_t after_index, bool is_directed)
 {
     struct im_worker *w = u->worker;
-    if (!im_worker_reaches(w, to))
+    if (!im_worker_reaches(w, to) || wall_presence_stops_outbound(u, to))
         return;
     struct actor_msg *n = actor_msg_new(ACTOR_MSG_PRESENCE);
     actor_msg_add_user(n, im_bare(to));
@@ -93,6 +94,8 @@ static void availability_fan_out(struct span contact, void *arg)
         hold_queue_outdate(s, contact);
     /* A contact who logs in here after this check probes the user. */
     if (!user_may_be_here(u->worker->im, contact) && im_is_local(u->worker->im, contact))
+        return;
+    if (wall_presence_stops_outbound(u, contact))
         return;
     if (!im_worker_reaches(u->worker, contact) || span_equal(contact, a->live->bare) ||
         user_hides_from(u, a->live, contact, a->fan.presence->kind == PRESENCE_AVAILABLE))
@@ -190,7 +193,8 @@ static bool availability_arrive(struct span contact, const Store__RosterRow *row
     struct availability_arrival *a = arg;
     struct session *s = a->session;
     session_output_pending_request(contact, row, s);
-    if (!im_worker_reaches(s->worker, contact) || span_equal(contact, s->live.bare))
+    if (wall_presence_stops(s->user, contact) || !im_worker_reaches(s->worker, contact) ||
+        span_equal(contact, s->live.bare))
         return true;
     if (row->is_to &&
         !user_session_blocks(s->user, &s->live, READ_PRIVACY_PRESENCE_IN, contact))
@@ -384,15 +388,19 @@ struct packet *availability_direct(struct session *s, uint64_t n, struct presenc
 {
     const struct span to = p->to;
     const bool is_known = im_realm(s->worker->im, to) != ROUTING_ELSEWHERE;
-    const bool is_blocked = user_hides_from(s->user, &s->live, to, true);
+    const bool is_walled = read_wall_separates(im_view(s->worker->im), s->live.bare, to);
+    const bool is_blocked = is_walled || user_hides_from(s->user, &s->live, to, true);
+    if (is_walled && p->kind == PRESENCE_AVAILABLE)
+        wall_audit_add(s->worker, s->live.bare, to, "presence");
     if (!is_known || p->kind == PRESENCE_ERROR || is_blocked) {
         const bool is_quiet = p->kind != PRESENCE_AVAILABLE;
         const struct presence fault = {.kind = PRESENCE_ERROR,
                                        .from = to,
                                        .to = session_info_address(s),
                                        .id = p->id,
-                                       .reason =
-                                           is_blocked ? "blocked" : "remote-server-not-found"};
+                                       .reason = is_walled    ? "walled"
+                                                 : is_blocked ? "blocked"
+                                                              : "remote-server-not-found"};
         struct presence *made = presence_new(&fault);
         if (!is_quiet)
             session_output_presence(s, made);
@@ -455,6 +463,9 @@ void availability_received(struct im_worker *w, struct span user, struct presenc
     const struct span bare = im_bare(p->from);
     if (is_directed)
         hub_contact_received(w, user, p);
+    if (u && u->sessions && !(p->reason && p->body.size == 0) &&
+        wall_presence_stops_inbound(u, p))
+        return;
     if (u && is_directed && p->kind != PRESENCE_PROBE && !presence_is_subscription(p))
         occupation_note_answer(u, p->from, p->to, p->kind == PRESENCE_AVAILABLE);
     if (!u || !u->sessions || user_blocks(u, READ_PRIVACY_PRESENCE_IN, p->from))

@@ -12,6 +12,7 @@
 #include "node/im/remote/remote_peer.h"
 #include "node/im/room/room_status.h"
 #include "node/im/stream/session_output.h"
+#include "replication/read/read_wall.h"
 
 struct block_change {
     struct user *user;
@@ -153,6 +154,16 @@ static void block_change_show_contact(struct span contact, struct user_contact c
         actor_msg_ask_presence(u, contact);
         block_change_send_items(u, contact);
     }
+}
+
+void block_change_lift(struct user *u, struct span contact)
+{
+    struct user_contact c = {.is_from = user_has_subscriber(u, contact)};
+
+    /* A local subscriber asks by itself. */
+    c.is_from = c.is_from && !im_is_local(u->worker->im, contact);
+    c.is_to = u->sessions && user_contact(u, contact).is_to;
+    block_change_show_contact(contact, c, &(struct block_change){u, contact, 0, 0});
 }
 
 /* ---- Privacy lists ---------------------------------------------------------------------- */
@@ -330,7 +341,7 @@ void block_change_receive(struct im_worker *w, struct span user, const struct ac
 {
     struct user *u = user_find(w, user);
     const struct span from = n->presence->from;
-    if (!u)
+    if (!u || read_wall_separates(im_view(w->im), user, from))
         return;
     if (n->kind == ACTOR_MSG_BLOCKED) {
         block_change_answer(u, from);

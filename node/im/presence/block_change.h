@@ -18,5 +18,9 @@
 /* The user's cache already holds the new list. index: of the change. */
 void block_change_apply(struct user *u, const Store__FeedRow *row, uint64_t index);
 
+/* Exchanges presence and last items with a contact as after an unblock, when a wall has gone.
+ */
+void block_change_lift(struct user *u, struct span contact);
+
 /* Handles ACTOR_MSG_BLOCKED, ACTOR_MSG_UNBLOCKED and ACTOR_MSG_HIDDEN. */
 void block_change_receive(struct im_worker *w, struct span user, const struct actor_msg *n);

@@ -186,6 +186,7 @@ static void pep_notify_offer(struct session *s, struct packet *p, bool is_delaye
 
     if (!s->live.is_available || s->is_ending || p->event_number <= e->notified_number ||
         user_filters(s->user, &s->live, READ_PRIVACY_MESSAGE, p->from) ||
+        wall_presence_stops(s->user, p->from) ||
         live_session_has_event(&s->live, p->event_number, UINT64_MAX)) /* sent as a last item */
         return;
     if (e->state == PEP_NOTIFY_ASKING)
@@ -287,7 +288,8 @@ static void pep_notify_send_last_of(struct session *s, struct span owner, struct
         .session = s, .known = known, .is_subscribed = is_subscribed};
 
     if (!span_equal(owner, s->live.bare) &&
-        user_session_blocks(s->user, &s->live, READ_PRIVACY_MESSAGE, owner))
+        (user_session_blocks(s->user, &s->live, READ_PRIVACY_MESSAGE, owner) ||
+         wall_presence_stops(s->user, owner)))
         return;
     if (im_peer_of(s->worker->im, owner)) {
         pep_notify_ask_remote(s, owner, known);
@@ -539,7 +541,8 @@ void pep_notify_remote(struct im_worker *w, struct span to, const Peering__Event
     const struct span resource = im_resource(to);
     Store__FeedRow row = STORE__FEED_ROW__INIT;
 
-    if (!u || !u->sessions || user_blocks(u, READ_PRIVACY_MESSAGE, span_text(event->from)))
+    if (!u || !u->sessions || user_blocks(u, READ_PRIVACY_MESSAGE, span_text(event->from)) ||
+        wall_presence_stops(u, span_text(event->from)))
         return;
     row.kind = STORE__FEED_ROW__KIND__ITEM;
     row.user = event->from;

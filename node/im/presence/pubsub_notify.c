@@ -8,6 +8,7 @@
 #include "node/im/presence/item_event.h"
 #include "node/im/stream/session_output.h"
 #include "replication/read/read_item.h"
+#include "replication/read/read_wall.h"
 
 bool pubsub_notify_is_for(const Store__FeedRow *row)
 {
@@ -25,6 +26,19 @@ static bool pubsub_notify_is_first(const Store__ItemOptions *o, size_t position,
     return false;
 }
 
+/* Whether a wall separates the user from the publisher of a new item. */
+static bool pubsub_notify_is_walled(const struct user *u, const Store__FeedRow *row)
+{
+    const struct statedb_view *view = im_view(u->worker->im);
+    const struct read_wall_sides sides = read_wall_sides(view, user_name(u));
+    READ_OWNED Store__ItemRow *item = NULL;
+
+    return read_wall_has_side(&sides) && row->step == STORE__ITEM_STEP__KIND__PUBLISH &&
+           read_item_at(view, span_text(row->user), span_text(row->contact), row->item_number,
+                        &item) == 1 &&
+           read_wall_separates(view, user_name(u), span_text(item->publisher));
+}
+
 /* only: the one session to notify, with a delay element; NULL for all of this worker. */
 static void pubsub_notify_send(struct im_worker *w, const Store__FeedRow *row,
                                const Store__ItemOptions *o, const struct session *only)
@@ -33,7 +47,8 @@ static void pubsub_notify_send(struct im_worker *w, const Store__FeedRow *row,
 
     for (size_t i = 0; i < o->n_subscribers; i++) {
         struct user *u = user_find(w, im_bare(span_text(o->subscribers[i])));
-        if (!u || !u->sessions || user_blocks(u, READ_PRIVACY_MESSAGE, span_text(row->user)))
+        if (!u || !u->sessions || user_blocks(u, READ_PRIVACY_MESSAGE, span_text(row->user)) ||
+            pubsub_notify_is_walled(u, row))
             continue;
         if (!p)
             p = item_event_of_change(im_view(w->im), row, o);

@@ -11,6 +11,7 @@
 #include "node/im/core/user.h"
 #include "node/im/hub/hub_contact.h"
 #include "node/im/stream/session_output.h"
+#include "replication/read/read_wall.h"
 
 /* Without an answer for this long, a user is shown as unavailable. */
 enum { TEMPORARY_STALE_MS = 2 * TEMPORARY_PRESENCE_REFRESH_MS };
@@ -75,6 +76,7 @@ static void temporary_take_resource(struct session *s, struct live_session_watch
     const bool is_news = !resource || resource->stamp_us != p->stamp_us || watch->owes_state;
 
     if (user_session_blocks(s->user, &s->live, READ_PRIVACY_PRESENCE_IN, p->from) ||
+        read_wall_separates(im_view(s->worker->im), s->live.bare, p->from) ||
         (!resource && hashmap_count(&watch->shown) >= TEMPORARY_PRESENCE_RESOURCES_MAX))
         return;
     if (!resource) {

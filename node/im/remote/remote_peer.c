@@ -18,6 +18,7 @@
 #include "node/im/remote/remote_domain.h"
 #include "node/im/stream/session_output.h"
 #include "replication/read/read_peer.h"
+#include "replication/read/read_wall.h"
 
 /* An available remote resource that a local user was shown. */
 struct remote_shown {
@@ -236,6 +237,24 @@ void remote_peer_each_shown(struct im_worker *w, uint64_t peer, struct span user
             each(span_from(key, user.size + 1), arg);
 }
 
+void remote_peer_forget_shown(struct im_worker *w, remote_peer_shown_fn is_meant, void *arg)
+{
+    void *value = NULL, *shown = NULL;
+    struct span key;
+
+    for (size_t position = 0; hashmap_next(&w->peers, &position, NULL, &value);) {
+        CLEANUP(hashmap_done) struct hashmap meant = {0};
+        struct remote_peer *peer = value;
+        for (size_t at = 0; hashmap_next(&peer->shown, &at, &key, &shown);) {
+            const struct span user = span_first(key, span_index(key, '\0'));
+            if (is_meant(user, span_from(key, user.size + 1), arg))
+                (void)hashmap_set(&meant, key, shown);
+        }
+        for (size_t at = 0; hashmap_next(&meant, &at, &key, NULL);)
+            free(hashmap_remove(&peer->shown, key));
+    }
+}
+
 struct remote_peer_probes {
     struct user *user;
     uint64_t peer;
@@ -293,7 +312,8 @@ static void remote_peer_room_message(struct im_worker *w, const Peering__Stanza 
     const struct live_session *l = u ? user_live(u, im_resource(to)) : NULL;
 
     if (!l || !l->session ||
-        user_session_blocks(u, l, READ_PRIVACY_MESSAGE, span_text(stanza->from)))
+        user_session_blocks(u, l, READ_PRIVACY_MESSAGE, span_text(stanza->from)) ||
+        read_wall_separates(im_view(w->im), to, span_text(stanza->from)))
         return;
     struct packet *p = remote_peer_packet_of(stanza, 0);
     session_output_packet(l->session, p, PACKET_WRAP_NONE, false, false);

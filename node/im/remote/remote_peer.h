@@ -41,6 +41,10 @@ void remote_peer_spread_here(struct im_worker *w, uint64_t peer, struct span fra
 void remote_peer_each_shown(struct im_worker *w, uint64_t peer, struct span user,
                             void (*each)(struct span address, void *arg), void *arg);
 
+/* Visits all resources of peers that users were shown, and forgets those that are meant. */
+typedef bool (*remote_peer_shown_fn)(struct span user, struct span address, void *arg);
+void remote_peer_forget_shown(struct im_worker *w, remote_peer_shown_fn is_meant, void *arg);
+
 /* Whether the user's home is a peer that asks for its conversation list (conversations.proto),
  * and this is the worker of that peer's link. */
 bool remote_peer_lists_rooms(struct im_worker *w, struct span user);

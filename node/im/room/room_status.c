@@ -92,6 +92,7 @@ void room_status_deliver(struct im_worker *w, const struct actor_msg *msg)
         msg->after_index > w->feed.position || room_status_is_overtaken(w, msg, room))
         return;
     fields.nick = span_text(row->nick);
+    fields.holder = row->holder;
     fields.is_shared = true;
     struct packet *p = packet_new(&fields);
     for (const struct occupancy *at = room->first; at; at = at->next)

@@ -367,7 +367,8 @@ void takeover_catch_up(struct session *s, const Store__SessionRow *row,
     takeover_changes(s, row->bind_index, since_ms);
     room_catchup_changes(s, changes_after);
     room_status_refresh(s, SPAN_NONE);
+    const bool has_new_walls = wall_presence_take_over(s, since_ms);
     if (s->live.is_available)
-        availability_ask_since(s, since_ms);
+        availability_ask_since(s, has_new_walls ? 0 : since_ms);
     pep_notify_take_over(s, row->bind_index, since_ms);
 }

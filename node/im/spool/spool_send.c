@@ -29,7 +29,7 @@ bool spool_send_is_required(const struct im_worker *w)
     return w->has_spool && (w->degraded.is_on || spool_is_catching_up(w->im->config.spool));
 }
 
-const char *spool_send_refusal(const struct im_worker *w, const struct packet *p)
+const char *spool_send_refusal(struct im_worker *w, const struct packet *p)
 {
     const struct statedb_view *view = im_view(w->im);
     const struct span sender = im_bare(p->from), recipient = im_bare(p->to);
@@ -37,6 +37,8 @@ const char *spool_send_refusal(const struct im_worker *w, const struct packet *p
 
     if (span_equal(sender, recipient))
         return NULL;
+    if (wall_audit_refuses(w, p))
+        return "walled";
     if (read_privacy_blocks(view, p->from, READ_PRIVACY_OTHER, p->to) != 0)
         return "blocked";
     const enum routing realm = im_realm(w->im, p->to);

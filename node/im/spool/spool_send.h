@@ -25,7 +25,7 @@ typedef void (*spool_send_done_fn)(void *arg, const char *refusal, uint64_t sequ
 bool spool_send_is_required(const struct im_worker *w);
 
 /* Why the store would refuse the message, as a reason of frontend.h; or NULL. */
-const char *spool_send_refusal(const struct im_worker *w, const struct packet *p);
+const char *spool_send_refusal(struct im_worker *w, const struct packet *p);
 
 /* p has its identity (sender_id and n), and is copied. done() is called once, asynchronously,
  * in the order of the calls. The sender's carbons are the caller's to send. */

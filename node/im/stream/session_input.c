@@ -26,6 +26,7 @@
 #include "replication/raft/command.h"
 #include "replication/read/read.h"
 #include "replication/read/read_room.h"
+#include "replication/read/read_wall.h"
 #include "replication/replica.h"
 
 /* The reason to refuse the packet, or NULL. Makes a packet for a component transient if it is
@@ -44,6 +45,10 @@ static const char *session_input_refusal(const struct session *s, struct packet 
         p->class = PACKET_QUEUE;
     if (packet_is_message(p) && !s->worker->settings.has_messages)
         return "service-unavailable";
+    if (p->class == PACKET_TRANSIENT
+            ? wall_audit_refuses(s->worker, p)
+            : read_wall_separates(im_view(s->worker->im), p->from, p->to))
+        return "walled";
     if (realm == ROUTING_ELSEWHERE)
         return "remote-server-not-found";
     if (is_away)
@@ -221,13 +226,14 @@ static void session_input_applied(struct pending_op *op, const Store__Result *re
         if (result->outcome == STORE__RESULT__OUTCOME__REFUSED)
             session_input_bounce(s, op->packet, packet_refusal(result->reason));
     } else if (op->presence && result->outcome == STORE__RESULT__OUTCOME__REFUSED) {
-        const bool is_blocked = refusal_of(result) == REFUSAL_BLOCKED_BY_SENDER;
+        const bool is_denied = refusal_of(result) == REFUSAL_BLOCKED_BY_SENDER ||
+                               refusal_of(result) == REFUSAL_WALLED;
         const struct presence fault = {.kind = PRESENCE_ERROR,
                                        .from = op->presence->to,
                                        .to = session_info_address(s),
                                        .id = op->presence->id,
-                                       .reason =
-                                           is_blocked ? "blocked" : "resource-constraint"};
+                                       .reason = is_denied ? packet_refusal(result->reason)
+                                                           : "resource-constraint"};
         struct presence *made = presence_new(&fault);
         if (refusal_of(result) != REFUSAL_SELF)
             session_output_presence(s, made);

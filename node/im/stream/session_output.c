@@ -15,6 +15,7 @@
 #include "node/im/session/abandoned_session.h"
 #include "node/im/session/session_teardown.h"
 #include "replication/read/read.h"
+#include "replication/read/read_wall.h"
 #include "replication/state/statedb_damage.h"
 
 enum { SESSION_OUTPUT_KEPT_MAX = 16384 }; /* bytes of the buffer for rendering */
@@ -143,6 +144,7 @@ bool session_output_pending_request(struct span contact, const Store__RosterRow 
 {
     struct session *s = arg;
     if (row->is_pending_in &&
+        !read_wall_separates(im_view(s->worker->im), s->live.bare, contact) &&
         !user_session_blocks(s->user, &s->live, READ_PRIVACY_OTHER, contact)) {
         const struct presence fields = {
             .kind = PRESENCE_SUBSCRIBE,

@@ -221,6 +221,7 @@ static void feed_user_row(struct user *u, uint64_t index, const Store__FeedRow *
     case STORE__FEED_ROW__KIND__ROOM_UNANSWERED:
     case STORE__FEED_ROW__KIND__KIND_UNSPECIFIED:
     case STORE__FEED_ROW__KIND__DEVICE_PASSWORD_ENDED:
+    case STORE__FEED_ROW__KIND__WALL_REFUSAL:
     case _STORE__FEED_ROW__KIND_IS_INT_SIZE:
         break;
     }
@@ -396,6 +397,10 @@ static bool feed_row(uint64_t index, const Store__FeedRow *row,
         announcement_deliver(w, row->announce);
         return true;
     }
+    if (row->kind == STORE__FEED_ROW__KIND__WALL_REFUSAL) {
+        wall_audit_feed_row(w, row);
+        return true;
+    }
     if (row->contact_group) {
         walk->count += ROWS_A_TURN_MAX; /* it may read a whole group, so the turn ends */
         group_backlog_follow(w, index, row->contact_group, presentity_group_changed);
@@ -491,6 +496,7 @@ static bool feed_read(struct im_worker *w, uint64_t limit, bool is_bounded)
     else
         w->feed.position = walk.is_cut ? walk.last : limit;
     w->feed.is_following = false;
+    wall_presence_follow(w);
     recent_changes_note(&w->recent, w->feed.position, im_worker_now_ms(w));
     return !walk.is_cut;
 }

@@ -8,6 +8,7 @@
 #include "replication/apply/refusal.h"
 #include "replication/commit_send.h"
 #include "replication/read/read.h"
+#include "replication/read/read_wall.h"
 #include "replication/replica.h"
 
 struct epas_call *epas_call_new(struct httpd_request *http)
@@ -51,6 +52,7 @@ static struct epas_status epas_status_of(int rc, const Store__Result *result)
         {REFUSAL_OVER_QUOTA, "The user's limit is reached"},
         {REFUSAL_SELF, "A user cannot list their own address"},
         {REFUSAL_REMOTE_SERVER_NOT_FOUND, "The contact's domain is not reachable"},
+        {REFUSAL_WALLED, READ_WALL_TEXT},
         {REFUSAL_BLOCKED_BY_SENDER, "The contact is on the user's block list"},
     };
     if (rc == ERR_UNKNOWN)

@@ -11,6 +11,7 @@
 #include "proto/auth/address.h"
 #include "replication/read/read.h"
 #include "replication/read/read_cursor.h"
+#include "replication/read/read_wall.h"
 
 /* Limit on group renames and deletions per request; each reads the whole roster. */
 enum { CONTACTS_GROUP_CHANGES_MAX = 50 };
@@ -124,6 +125,11 @@ static void contacts_plan_add(struct epas_call *call, struct epas_entry *entry)
         entry->status = (struct epas_status){EPAS_NOT_FOUND, "There is no such user"};
         return;
     }
+    if (read_wall_separates(call->view, span_text(call->user), address)) {
+        /* The store refuses the request, and has it audited. */
+        (void)epas_list_subscribe(call, entry, STORE__SUBSCRIBE_KIND__SUBSCRIBE_ASK, false);
+        return;
+    }
     const char *nickname = epas_call_attribute(call, entry->element, "nickname");
     Store__RosterSet *set = contacts_regroup(call, entry, address, row, "",
                                              epas_call_attribute(call, entry->parent, "name"));
@@ -172,7 +178,8 @@ static void contacts_plan_lookup(struct epas_call *call, struct epas_entry *entr
     struct directory_home home;
     const struct span name = span_text(contacts_name_of(call, entry));
     if (directory_home_find(call->view, name, call->arena, &home) > 0 &&
-        (home.peer || directory_user_has_im(home.user)))
+        (home.peer || directory_user_has_im(home.user)) &&
+        !read_wall_separates(call->view, span_text(call->user), span_text(home.address)))
         entry->address = home.address;
     else
         entry->status = (struct epas_status){EPAS_NOT_FOUND, "There is no such user"};

@@ -17,6 +17,7 @@
 #include "node/web/uds/uds_search.h"
 #include "node/web/uds/uds_user.h"
 #include "proto/auth/jwt/jwt_token.h"
+#include "replication/read/read_wall.h"
 
 enum {
     UDS_LOOKUPS_PER_SECOND = 10, /* per IP address, without a login */
@@ -125,7 +126,7 @@ static void uds_admit(struct uds_service *service, struct uds_call *call,
     const bool is_for_admins = settings.search_allowed == CLUSTER_SETTINGS_SEARCH_ADMINS;
     call->needs_role = access == UDS_SEARCH && is_for_admins;
     call->search_needs_login = settings.uds_requires_authentication || is_for_admins ||
-                               call->request->public_url ||
+                               read_wall_exists(call->view) || call->request->public_url ||
                                edge_policy_has(&call->request->peer, EDGE_OUTSIDE);
     if (access == UDS_SEARCH && !is_for_admins &&
         settings.search_allowed != CLUSTER_SETTINGS_SEARCH_ALL)

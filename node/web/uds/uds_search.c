@@ -12,6 +12,7 @@
 #include "cluster/services/peering/peer_user.h"
 #include "proto/http/http_params.h"
 #include "proto/xml/xml_document.h"
+#include "replication/read/read_wall.h"
 
 enum { UDS_PAGE_DEFAULT = 64, UDS_PAGE_MAX = 500 };
 
@@ -86,7 +87,8 @@ static void uds_look_up_users(struct pool_job *job)
         const struct span name = xml_node_text(inner ? inner : entry, &arena);
         struct directory_home home;
         q->rc = directory_home_find(q->call->view, name, &arena, &home);
-        if (q->rc > 0)
+        if (q->rc > 0 && !read_wall_separates(q->call->view, span_text(q->call->login),
+                                              span_text(home.address)))
             uds_add_user(q, home.user ? home.user : peer_user_of_entry(home.entry, &arena));
     }
     q->total = q->returned;
@@ -173,6 +175,7 @@ void uds_search_users(struct uds_call *call)
     q->max = MIN(q->max, UDS_PAGE_MAX);
     q->search = (struct directory_index_query){
         .without = DIRECTORY_INDEX_DISABLED | (call->login ? 0U : DIRECTORY_INDEX_NEEDS_LOGIN),
+        .reader = span_text(call->login ? call->login : ""),
         .order = DIRECTORY_INDEX_BY_CLAUSE,
         .start = q->start,
         .max = q->max};

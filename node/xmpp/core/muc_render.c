@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/xmpp/core/muc_render.h"
 
+#include <inttypes.h>
+
 #include "base/util/cleanup.h"
 #include "base/util/decimal.h"
 #include "base/util/strbuf.h"
@@ -60,12 +62,22 @@ static struct span muc_text(struct arena *arena, const char *text)
     return text && *text ? arena_copy(arena, span_text(text)) : SPAN_NONE;
 }
 
+struct span muc_render_occupant_id(struct arena *arena, struct span secret, struct span address,
+                                   uint64_t holder)
+{
+    CLEANUP(strbuf_done) struct strbuf person = {0};
+
+    strbuf_add(&person, im_bare(address));
+    if (holder) /* no bare JID has a slash */
+        strbuf_printf(&person, "/%" PRIu64, holder);
+    return muc_presence_occupant_id(arena, secret, strbuf_span(&person));
+}
+
 static void muc_add_occupant_id(struct arena *arena, struct xml_node *n, struct span secret,
-                                struct span address)
+                                struct span address, uint64_t holder)
 {
     if (secret.size && address.size)
-        muc_presence_add_id(arena, n,
-                            muc_presence_occupant_id(arena, secret, im_bare(address)));
+        muc_presence_add_id(arena, n, muc_render_occupant_id(arena, secret, address, holder));
 }
 
 static struct span muc_secret(const Store__RoomRow *row)
@@ -139,7 +151,7 @@ static struct xml_node *muc_occupant(struct arena *arena, const struct packet *p
 
     if (who->body.len && !is_renamed && !is_hidden)
         xml_node_add_raw(arena, n, arena_copy(arena, span_of(who->body.data, who->body.len)));
-    muc_add_occupant_id(arena, n, muc_secret(row), address);
+    muc_add_occupant_id(arena, n, muc_secret(row), address, who->holder);
     struct xml_node *x = muc_presence_add(arena, n, &item);
     if (is_destroyed)
         muc_presence_add_destroy(arena, x, muc_text(arena, event->alternate),
@@ -245,7 +257,7 @@ struct xml_node *muc_render_stored(struct arena *arena, const struct packet *p,
                       decimal_text(arena, p->host_index ? p->host_index : p->index));
     /* Of a migrated message, only the occupant's address may be known. */
     if (packet_is_message(p) && p->nick.size && !span_equal(p->from, from))
-        muc_add_occupant_id(arena, n, secret, p->from);
+        muc_add_occupant_id(arena, n, secret, p->from, p->holder);
     if (is_private) /* XEP-0045, 7.5 */
         muc_message_add_status(arena, n, 0);
     return n;

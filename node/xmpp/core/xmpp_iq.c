@@ -19,6 +19,7 @@
 #include "proto/xmpp/core/xmpp_ns.h"
 #include "replication/apply/refusal.h"
 #include "replication/read/read_node.h"
+#include "replication/read/read_wall.h"
 
 /* Bytes of an answer, which can be larger than any stanza that was received. */
 enum {
@@ -233,4 +234,10 @@ void xmpp_iq_answer(struct session *s, struct span ticket, int rc, const Store__
 void xmpp_iq_done(struct session *s, struct span ticket, int rc, const Store__Result *result)
 {
     xmpp_iq_answer(s, ticket, rc, result, NULL);
+}
+
+void xmpp_iq_fail_walled(struct xmpp_iq *iq)
+{
+    xmpp_iq_fail_with(
+        iq, stanza_error_node(iq->arena, STANZA_ERROR_POLICY_VIOLATION, READ_WALL_TEXT));
 }

@@ -37,6 +37,8 @@ void xmpp_iq_result(const struct xmpp_iq *iq, struct xml_node *payload);
 void xmpp_iq_fail(const struct xmpp_iq *iq, enum stanza_error_condition condition);
 /* The same with a complete `<error/>`. */
 void xmpp_iq_fail_with(const struct xmpp_iq *iq, struct xml_node *error);
+/* Answers that a wall forbids the request. */
+void xmpp_iq_fail_walled(struct xmpp_iq *iq);
 
 /* Fails the request and returns false unless all nodes support this command level. */
 bool xmpp_iq_require_level(const struct xmpp_iq *iq, uint32_t level);

@@ -26,6 +26,7 @@
 #include "proto/xmpp/im/roster_stanza.h"
 #include "replication/read/read_archive_id.h"
 #include "replication/read/read_cursor.h"
+#include "replication/read/read_wall.h"
 
 enum { RENDER_SIZE_USUAL = 1000 };
 
@@ -240,6 +241,8 @@ static struct xml_node *render_error(struct arena *arena, const char *reason)
 {
     if (strcmp(reason, "blocked") == 0)
         return blocking_stanza_error(arena);
+    if (strcmp(reason, "walled") == 0)
+        return stanza_error_node(arena, STANZA_ERROR_POLICY_VIOLATION, READ_WALL_TEXT);
     if (strcmp(reason, "too-old") == 0)
         return stanza_error_node(
             arena, STANZA_ERROR_NOT_ACCEPTABLE,

@@ -16,6 +16,7 @@
 #include "replication/read/read_privacy.h"
 #include "replication/read/read_room.h"
 #include "replication/read/read_team.h"
+#include "replication/read/read_wall_room.h"
 #include "replication/read/routing.h"
 
 struct list_builder {
@@ -231,7 +232,8 @@ static bool list_admits(struct list_builder *l, struct conversation_scan_entry *
     const bool is_named = list_read_member(l, e) || e->is_of_team || is_bookmarked;
     const bool is_member = e->affiliation >= STORE__ROOM_AFFILIATION__AFFILIATION_MEMBER;
 
-    e->is_unreadable = !is_member && row->config->password[0];
+    e->is_unreadable = (!is_member && row->config->password[0]) ||
+                       read_wall_room_excludes(l->list->view, e->address, l->list->user);
     return is_named && !row->is_locked &&
            (is_member || (!row->config->is_members_only &&
                           e->affiliation != STORE__ROOM_AFFILIATION__AFFILIATION_OUTCAST));

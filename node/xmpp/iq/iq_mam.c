@@ -17,6 +17,7 @@
 #include "replication/read/read_archive.h"
 #include "replication/read/read_archive_id.h"
 #include "replication/read/read_room.h"
+#include "replication/read/read_wall_room.h"
 #include "replication/replica.h"
 
 /* A query in progress. */
@@ -35,6 +36,14 @@ struct archive_request {
 static struct span archive_owner(const struct archive_request *r)
 {
     return address_bare(&r->iq->to);
+}
+
+/* The time of the last message that a wall lets the requester read in a room; 0: all. */
+static uint64_t archive_readable_until(const struct xmpp_iq *iq)
+{
+    const uint64_t since_us =
+        read_wall_room_excludes(xmpp_iq_view(iq), address_bare(&iq->to), iq->requester);
+    return since_us > 1 ? since_us - 1 : since_us;
 }
 
 static int archive_refuse(struct archive_request *r, enum stanza_error_condition condition)
@@ -143,6 +152,9 @@ static int archive_read_request(struct archive_request *r, const struct xml_node
                               : 1, /* 0 would mean no bound */
         .is_backwards = !span_is_none(q->page.before),
     };
+    const uint64_t end_us = r->is_of_room ? archive_readable_until(r->iq) : 0;
+    if (end_us && (!r->bounds.end_us || r->bounds.end_us > end_us))
+        r->bounds.end_us = end_us;
     r->page.is_backwards = r->bounds.is_backwards;
     if (archive_narrow(r, q->after_id, true) < 0 || archive_narrow(r, q->before_id, false) < 0)
         return ERR_PROTOCOL;
@@ -309,9 +321,9 @@ static bool archive_note_end(const struct read_archive_row *row, void *arg)
 
 /* `<metadata/>` of an archive, or NULL when it cannot be read. */
 static struct xml_node *archive_metadata(const struct statedb_view *view, struct span owner,
-                                         struct arena *arena)
+                                         uint64_t end_us, struct arena *arena)
 {
-    struct read_archive_query query = {.with = SPAN_NONE, .max = 1};
+    struct read_archive_query query = {.with = SPAN_NONE, .end_us = end_us, .max = 1};
     struct archive_end first = {0}, last = {0};
     bool is_complete = false;
 
@@ -337,8 +349,8 @@ void iq_mam_metadata(struct xmpp_iq *iq, const struct xml_node *payload)
         xmpp_iq_fail(iq, STANZA_ERROR_BAD_REQUEST);
         return;
     }
-    struct xml_node *metadata =
-        archive_metadata(xmpp_iq_view(iq), address_bare(&iq->to), iq->arena);
+    struct xml_node *metadata = archive_metadata(xmpp_iq_view(iq), address_bare(&iq->to),
+                                                 archive_readable_until(iq), iq->arena);
     if (metadata)
         xmpp_iq_result(iq, metadata);
     else
@@ -349,7 +361,7 @@ void iq_mam_describe(const struct xmpp_session *f, struct strbuf *out)
 {
     CLEANUP(arena_done) struct arena arena = {0};
     const struct xml_node *metadata =
-        archive_metadata(im_view(f->im), span_text(f->user), &arena);
+        archive_metadata(im_view(f->im), span_text(f->user), 0, &arena);
     if (metadata)
         xml_writer_node(out, metadata, SPAN(""));
 }

@@ -12,6 +12,7 @@
 #include "replication/read/read_cursor.h"
 #include "replication/read/read_peer.h"
 #include "replication/read/read_roster.h"
+#include "replication/read/read_wall.h"
 
 /* An attribute has the text of the first field of that type, or of its part. */
 static const struct people_field {
@@ -96,6 +97,8 @@ void iq_people_handle(struct xmpp_iq *iq, const struct xml_node *payload)
             continue;
         struct xml_node *person = xml_node_add_new(iq->arena, result, "person", IQ_PEOPLE_NS);
         xml_node_set(iq->arena, person, "jid", jid);
+        if (read_wall_separates(im_view(im), iq->requester, address_bare(&address)))
+            continue;
         if (im_is_local(im, address_bare(&address)))
             people_describe_local(iq, address_bare(&address), person);
         else if (im_peer_of(im, address_bare(&address)))

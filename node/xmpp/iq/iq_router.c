@@ -23,6 +23,7 @@
 #include "proto/xmpp/core/xmpp_ns.h"
 #include "replication/read/read_conversation.h"
 #include "replication/read/read_privacy.h"
+#include "replication/read/read_wall.h"
 
 /* The addressee of a request. */
 enum iq_target { IQ_SERVER = 1, IQ_OWN = 2, IQ_OTHER = 4 };
@@ -75,6 +76,11 @@ void iq_router_handle(struct xmpp_iq *iq)
     const unsigned target = span_is_none(iq->to.local)                         ? IQ_SERVER
                             : span_equal(address_full(&iq->to), iq->requester) ? IQ_OWN
                                                                                : IQ_OTHER;
+    if (target == IQ_OTHER &&
+        read_wall_separates(xmpp_iq_view(iq), iq->requester, address_bare(&iq->to))) {
+        xmpp_iq_fail_walled(iq);
+        return;
+    }
     /* The handlers apply a mere block list themselves. */
     const bool is_denied =
         target == IQ_OTHER &&

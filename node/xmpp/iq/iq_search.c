@@ -143,6 +143,7 @@ static void search_start(struct xmpp_iq *iq, const struct search_stanza *wanted,
         .worker = iq->worker,
         .view = xmpp_iq_view(iq),
         .query = {.without = DIRECTORY_INDEX_DISABLED | DIRECTORY_INDEX_NO_IM, .max = max}};
+    search->query.reader = arena_copy(&search->arena, iq->requester);
     search->has_session = iq->xmpp != NULL;
     if (iq->xmpp)
         memcpy(search->session_id, iq->xmpp->session->live.id, SESSION_ID_SIZE);

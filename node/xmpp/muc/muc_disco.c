@@ -151,14 +151,16 @@ static void disco_room_info(struct xmpp_iq *iq, const Store__RoomRow *row, struc
 
     muc_iq_owner_show(row->config, &config);
     config.is_archived = read_room_archives(row, !im_worker_settings(iq->worker)->has_archive);
-    const struct muc_info info = {
-        .config = &config,
-        .name = config.name.size ? config.name : iq->to.local,
-        .occupant_count = row->occupant_count,
-        .avatar_hashes = row->avatar_hashes,
-        .avatar_count = row->n_avatar_hashes,
-        .history_max = im_worker_settings(iq->worker)->rooms_history_max,
-        .subject = muc_iq_may_read(iq) ? disco_subject(iq->arena, row) : SPAN_NONE};
+    const struct muc_info info = {.config = &config,
+                                  .name = config.name.size ? config.name : iq->to.local,
+                                  .occupant_count = row->occupant_count,
+                                  .avatar_hashes = row->avatar_hashes,
+                                  .avatar_count = row->n_avatar_hashes,
+                                  .history_max =
+                                      im_worker_settings(iq->worker)->rooms_history_max,
+                                  .subject = muc_iq_may_read(iq) && !muc_iq_is_excluded(iq)
+                                                 ? disco_subject(iq->arena, row)
+                                                 : SPAN_NONE};
     struct xml_node *query = muc_info_room(iq->arena, &info);
     if (!span_is_none(node))
         muc_info_add_cisco(iq->arena, query, node, &config);

@@ -37,6 +37,7 @@
 #include "replication/raft/level.h"
 #include "replication/read/read_peer_room.h"
 #include "replication/read/read_room.h"
+#include "replication/read/read_wall_room.h"
 
 char *muc_iq_text(struct arena *arena, struct span text)
 {
@@ -48,12 +49,14 @@ char *muc_iq_text(struct arena *arena, struct span text)
 struct muc_iq_seat {
     Store__RoomRole role;
     struct span nick; /* SPAN_NONE: not an occupant */
+    uint64_t holder;
 };
 
 static struct muc_iq_seat muc_iq_copy_seat(const struct xmpp_iq *iq,
                                            const Store__RoomOccupantRow *row)
 {
-    return (struct muc_iq_seat){row->role, arena_copy(iq->arena, span_text(row->nick))};
+    return (struct muc_iq_seat){row->role, arena_copy(iq->arena, span_text(row->nick)),
+                                row->holder};
 }
 
 /* A remote requester has no session, and is found by its full JID. */
@@ -70,7 +73,7 @@ static struct muc_iq_seat muc_iq_seat_of(const struct xmpp_iq *iq)
                                   &occupant) == 1) {
         return muc_iq_copy_seat(iq, occupant);
     }
-    return (struct muc_iq_seat){STORE__ROOM_ROLE__ROLE_NONE, SPAN_NONE};
+    return (struct muc_iq_seat){STORE__ROOM_ROLE__ROLE_NONE, SPAN_NONE, 0};
 }
 
 struct muc_iq_requester muc_iq_requester(const struct xmpp_iq *iq)
@@ -80,6 +83,11 @@ struct muc_iq_requester muc_iq_requester(const struct xmpp_iq *iq)
     return (struct muc_iq_requester){
         .affiliation = read_room_affiliation(xmpp_iq_view(iq), room, iq->requester),
         .role = muc_iq_seat_of(iq).role};
+}
+
+bool muc_iq_is_excluded(const struct xmpp_iq *iq)
+{
+    return read_wall_room_excludes(xmpp_iq_view(iq), address_bare(&iq->to), iq->requester) != 0;
 }
 
 bool muc_iq_may_read(const struct xmpp_iq *iq)
@@ -264,7 +272,8 @@ static ProtobufCBinaryData muc_iq_content(struct arena *arena, const struct xml_
 static struct muc_moderate_by muc_iq_moderator(const struct xmpp_iq *iq)
 {
     const struct span room = address_bare(&iq->to);
-    const struct span nick = muc_iq_seat_of(iq).nick;
+    const struct muc_iq_seat seat = muc_iq_seat_of(iq);
+    const struct span nick = seat.nick;
     struct muc_moderate_by by = {SPAN_NONE, SPAN_NONE};
     READ_OWNED Store__RoomRow *own = NULL;
     const Store__RoomRow *row = rooms_row(iq->worker, room, &own);
@@ -272,8 +281,8 @@ static struct muc_moderate_by muc_iq_moderator(const struct xmpp_iq *iq)
     if (!span_is_none(nick))
         by.address = muc_render_address(iq->arena, room, nick);
     if (row && !span_is_none(nick))
-        by.occupant_id = muc_presence_occupant_id(
-            iq->arena, span_of(row->secret.data, row->secret.len), iq->requester);
+        by.occupant_id = muc_render_occupant_id(
+            iq->arena, span_of(row->secret.data, row->secret.len), iq->requester, seat.holder);
     return by;
 }
 
@@ -420,19 +429,20 @@ static const struct muc_iq_handler {
     const char *name, *ns;
     bool is_of_service; /* also valid for the service; false: rooms only */
     void (*handle)(struct xmpp_iq *iq, const struct xml_node *payload);
+    bool is_for_excluded; /* also for somebody whom a wall excludes from the room */
 } muc_iq_handlers[] = {
-    {"query", XMPP_NS_DISCO_INFO, true, muc_disco_handle},
-    {"query", XMPP_NS_DISCO_ITEMS, true, muc_disco_handle},
-    {"ping", XMPP_NS_PING, true, muc_iq_ping},
-    {"search", CHANNEL_SEARCH_NS, true, muc_search_handle},
-    {"query", XMPP_NS_SEARCH, true, muc_search_handle_form},
-    {"vCard", XMPP_NS_VCARD, false, muc_vcard_handle},
-    {"query", XMPP_NS_MUC_ADMIN, false, muc_iq_admin_handle},
-    {"query", XMPP_NS_MUC_OWNER, false, muc_iq_owner_handle},
-    {"query", XMPP_NS_REGISTER, false, muc_iq_register},
-    {"moderate", XMPP_NS_MODERATE, false, muc_iq_moderate},
-    {"query", XMPP_NS_MAM, false, muc_iq_archive},
-    {"metadata", XMPP_NS_MAM, false, muc_iq_archive},
+    {"query", XMPP_NS_DISCO_INFO, true, muc_disco_handle, true},
+    {"query", XMPP_NS_DISCO_ITEMS, true, muc_disco_handle, false},
+    {"ping", XMPP_NS_PING, true, muc_iq_ping, true},
+    {"search", CHANNEL_SEARCH_NS, true, muc_search_handle, false},
+    {"query", XMPP_NS_SEARCH, true, muc_search_handle_form, false},
+    {"vCard", XMPP_NS_VCARD, false, muc_vcard_handle, false},
+    {"query", XMPP_NS_MUC_ADMIN, false, muc_iq_admin_handle, false},
+    {"query", XMPP_NS_MUC_OWNER, false, muc_iq_owner_handle, false},
+    {"query", XMPP_NS_REGISTER, false, muc_iq_register, true},
+    {"moderate", XMPP_NS_MODERATE, false, muc_iq_moderate, false},
+    {"query", XMPP_NS_MAM, false, muc_iq_archive, true},
+    {"metadata", XMPP_NS_MAM, false, muc_iq_archive, true},
 };
 
 static bool muc_iq_has_room(const struct xmpp_iq *iq)
@@ -463,7 +473,10 @@ void muc_iq_handle(struct xmpp_iq *iq)
     for (size_t i = 0; i < COUNT_OF(muc_iq_handlers); i++) {
         const struct muc_iq_handler *h = &muc_iq_handlers[i];
         if ((h->is_of_service || !is_service) && xml_node_is(payload, h->name, h->ns)) {
-            h->handle(iq, payload);
+            if (!is_service && !h->is_for_excluded && muc_iq_is_excluded(iq))
+                xmpp_iq_fail_walled(iq);
+            else
+                h->handle(iq, payload);
             return;
         }
     }
@@ -484,6 +497,7 @@ enum stanza_error_condition muc_iq_condition(int rc, const Store__Result *result
         {REFUSAL_NO_SUCH_OCCUPANT, STANZA_ERROR_ITEM_NOT_FOUND},
         {REFUSAL_NO_SUCH_MESSAGE, STANZA_ERROR_ITEM_NOT_FOUND},
         {REFUSAL_NICK_CONFLICT, STANZA_ERROR_CONFLICT},
+        {REFUSAL_WALLED, STANZA_ERROR_POLICY_VIOLATION},
         {REFUSAL_BANNED, STANZA_ERROR_FORBIDDEN},
         {REFUSAL_MEMBERS_ONLY, STANZA_ERROR_REGISTRATION_REQUIRED},
         {REFUSAL_NOT_MEMBER, STANZA_ERROR_REGISTRATION_REQUIRED},
@@ -517,7 +531,9 @@ struct xml_node *muc_iq_join_error(struct im_worker *w, struct arena *arena, str
                                  : NULL;
 
     if (!error)
-        error = stanza_error_node(arena, condition, NULL);
+        error = stanza_error_node(arena, condition,
+                                  condition == STANZA_ERROR_POLICY_VIOLATION ? READ_WALL_TEXT
+                                                                             : NULL);
     xml_node_set(arena, error, "by", room);
     if (condition == STANZA_ERROR_SERVICE_UNAVAILABLE) /* XEP-0045, 7.2.9: the room is full */
         xml_node_set(arena, error, "type", SPAN("wait"));

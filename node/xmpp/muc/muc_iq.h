@@ -21,6 +21,8 @@ struct muc_iq_requester muc_iq_requester(const struct xmpp_iq *iq);
 
 /* Whether the requester may read the room's messages and subject. */
 bool muc_iq_may_read(const struct xmpp_iq *iq);
+/* Whether a wall excludes the requester, who then reads only what preceded it. */
+bool muc_iq_is_excluded(const struct xmpp_iq *iq);
 
 /* Proposes a room change and answers the request after the commit. */
 void muc_iq_change(struct xmpp_iq *iq, Store__RoomChange *change);

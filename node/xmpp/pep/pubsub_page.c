@@ -9,6 +9,7 @@
 #include "node/xmpp/core/xmpp_iq.h"
 #include "proto/xmpp/ext/pubsub_stanza.h"
 #include "replication/read/read_item.h"
+#include "replication/read/read_wall.h"
 
 /* Maximum payload bytes per page. */
 enum { PUBSUB_PAGE_SIZE_MAX = 1 << 20 };
@@ -123,7 +124,8 @@ static void pubsub_page_answer_ids(struct xmpp_iq *iq, const struct pubsub_stanz
     for (size_t i = 0; i < request->item_count && size < PUBSUB_PAGE_SIZE_MAX; i++) {
         READ_OWNED Store__ItemRow *row = NULL;
         if (read_item(xmpp_iq_view(iq), address_full(&iq->to), node, request->items[i].id,
-                      &row) != 1)
+                      &row) != 1 ||
+            read_wall_separates(xmpp_iq_view(iq), iq->requester, span_text(row->publisher)))
             continue;
         size += pubsub_page_add(iq, pubsub, row);
     }
@@ -148,7 +150,9 @@ void pubsub_page_answer(struct xmpp_iq *iq, const struct pubsub_stanza *request)
         listing.max = request->max ? request->max : 1;
     int rc = 0;
     READ_EACH (read_item_list, it, xmpp_iq_view(iq), address_full(&iq->to), node, &rc)
-        if (!pubsub_page_row(&listing, it.number, it.row))
+        if (!read_wall_separates(xmpp_iq_view(iq), iq->requester,
+                                 span_text(it.row->publisher)) &&
+            !pubsub_page_row(&listing, it.number, it.row))
             break;
     if (rc < 0)
         xmpp_iq_fail(iq, STANZA_ERROR_INTERNAL_SERVER_ERROR);

@@ -10,11 +10,13 @@
 #include "replication/apply/chat/apply_file.h"
 #include "replication/apply/chat/apply_message.h"
 #include "replication/apply/chat/apply_occupant.h"
+#include "replication/apply/chat/apply_occupant_wall.h"
 #include "replication/apply/chat/apply_prefs.h"
 #include "replication/apply/chat/apply_retraction.h"
 #include "replication/apply/chat/apply_room.h"
 #include "replication/apply/chat/apply_room_row.h"
 #include "replication/apply/chat/room_privilege.h"
+#include "replication/apply/compliance/apply_wall.h"
 #include "replication/apply/peer/apply_component.h"
 #include "replication/apply/peer/apply_outbox.h"
 #include "replication/apply/peer/apply_room_mirror.h"
@@ -23,6 +25,7 @@
 #include "replication/read/read_conversation.h"
 #include "replication/read/read_peer_room.h"
 #include "replication/read/read_room.h"
+#include "replication/read/read_wall_room.h"
 
 /* A room message being applied. */
 struct groupchat {
@@ -64,6 +67,7 @@ static enum refusal groupchat_post(struct apply *a, const struct groupchat *g)
         !read_room_relays_states(g->room.row, g->right.role))
         return REFUSAL_NONE;
     groupchat.nick = g->sender->nick;
+    groupchat.holder = g->sender->holder;
     groupchat.only_role = c->only_role;
     groupchat.is_subject = c->is_subject;
     Store__MessagePut put = *c;
@@ -120,6 +124,7 @@ static enum refusal groupchat_send_private(struct apply *a, const struct groupch
         !apply_outbox_has_space(a, peer, g->command))
         return REFUSAL_QUEUE_FULL;
     groupchat.nick = g->sender->nick;
+    groupchat.holder = g->sender->holder;
     groupchat.only_user = apply_text(a, apply_bare(span_text(others.rows[0]->address)));
     if (!peer && apply_has_level(a, LEVEL_LARGE_ROOMS) &&
         apply_message_is_inbox_full(a, span_text(groupchat.only_user), g->command->inbox_max))
@@ -254,6 +259,9 @@ static enum refusal groupchat_pass_on(struct apply *a, struct groupchat *g)
 
     if (!apply_is_local(a, to) && !apply_peer_of(a, to) && !apply_component_is(a, to))
         return REFUSAL_REMOTE_SERVER_NOT_FOUND;
+    if (read_wall_separates(a->view, span_text(put.from), to) ||
+        read_wall_room_excludes(a->view, g->room.name, g->sender ? to : span_text(put.from)))
+        return apply_wall_refuse(a, span_text(put.from), to, "invitation");
     if (apply_is_blocked(a, to, READ_PRIVACY_MESSAGE, span_text(put.from)))
         return REFUSAL_BLOCKED;
     put.from = apply_text(a, g->room.name);
@@ -284,6 +292,7 @@ static enum refusal groupchat_put(struct apply *a, const Store__MessagePut *c)
     struct groupchat g = {.command = c};
     const struct span to = span_text(c->to);
 
+    apply_occupant_wall_check(a, span_text(c->room), SPAN_NONE);
     if (!apply_room_row_find(a, span_text(c->room), &g.room))
         return REFUSAL_NO_SUCH_ROOM;
     g.sender = apply_room_row_occupant(a, g.room.name, a->session->session_id);
@@ -292,7 +301,9 @@ static enum refusal groupchat_put(struct apply *a, const Store__MessagePut *c)
     if (!span_equal(apply_bare(to), g.room.name))
         return g.sender ? groupchat_pass_on(a, &g) : groupchat_answer(a, &g);
     if (!g.sender)
-        return REFUSAL_NOT_OCCUPANT;
+        return read_wall_room_excludes(a->view, g.room.name, span_text(c->from))
+                   ? apply_wall_refuse(a, span_text(c->from), g.room.name, "room")
+                   : REFUSAL_NOT_OCCUPANT;
     return to.size == g.room.name.size ? groupchat_post(a, &g) : groupchat_send_private(a, &g);
 }
 

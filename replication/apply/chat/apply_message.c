@@ -14,6 +14,7 @@
 #include "replication/apply/chat/apply_retraction.h"
 #include "replication/apply/chat/apply_session.h"
 #include "replication/apply/compliance/apply_compliance.h"
+#include "replication/apply/compliance/apply_wall.h"
 #include "replication/apply/peer/apply_component.h"
 #include "replication/apply/peer/apply_homes.h"
 #include "replication/apply/peer/apply_outbox.h"
@@ -254,12 +255,14 @@ bool apply_message_is_inbox_full(struct apply *a, struct span user, uint32_t max
     return count >= max && count >= max + apply_session_sent(a, user);
 }
 
-/* Blocking is checked first (M10). */
+/* Walls and blocking are checked first (M10). */
 enum refusal apply_message_refusal(struct apply *a, const Store__MessagePut *c)
 {
     const struct span from = span_text(c->from), to = span_text(c->to);
     const struct span sender = apply_bare(from), recipient = apply_bare(to);
 
+    if (apply_wall_message_refusal(a, c))
+        return REFUSAL_WALLED;
     if (!span_equal(sender, recipient) && apply_is_local(a, from) &&
         apply_is_blocked(a, from, READ_PRIVACY_OTHER, to))
         return REFUSAL_BLOCKED_BY_SENDER;
@@ -529,6 +532,10 @@ void apply_message_put_addressed(struct apply *a, const Store__MessagePut *c)
 
     if (!apply_message_is_new(a, c))
         return;
+    if (apply_wall_message_refusal(a, c)) {
+        apply_refuse(a, REFUSAL_WALLED);
+        return;
+    }
     Store__SessionRow *session = apply_session_of_address(a, span_text(c->to));
     const enum read_privacy_kind kind = read_privacy_kind_of(c->kind);
     if (!session || apply_is_blocked(a, span_text(c->to), kind, span_text(c->from))) {

@@ -2,6 +2,7 @@
 #include "replication/apply/chat/apply_occupant.h"
 
 #include "replication/apply/apply.h"
+#include "replication/apply/chat/apply_occupant_wall.h"
 #include "replication/apply/chat/apply_room.h"
 #include "replication/apply/chat/apply_session.h"
 #include "replication/apply/chat/room_privilege.h"
@@ -306,6 +307,8 @@ static enum refusal occupant_refusal(struct apply *a, const struct occupant_entr
 
     if (e->room.row->is_locked && !is_owner)
         return REFUSAL_LOCKED;
+    if (apply_occupant_wall_admit(a, &e->room, e->user))
+        return REFUSAL_WALLED;
     if (e->affiliation == ROOM_PRIVILEGE_OUTCAST)
         return REFUSAL_BANNED;
     if (e->role == ROOM_PRIVILEGE_OUTSIDE)
@@ -340,6 +343,10 @@ static bool occupant_find_room(struct apply *a, struct occupant_entry *e)
     }
     if (!e->command->may_create) {
         apply_refuse(a, REFUSAL_NOT_ALLOWED);
+        return false;
+    }
+    if (apply_occupant_wall_admit(a, &(struct apply_room_row){name, NULL}, e->user)) {
+        apply_refuse(a, REFUSAL_WALLED);
         return false;
     }
     if (occupant_is_in_too_many(a, e->command) || occupant_has_made_too_many(a, e) ||
@@ -384,6 +391,8 @@ static void occupant_come_in(struct apply *a, struct occupant_entry *e)
     row.role = e->role;
     row.entered = row.changed = a->index;
     row.peer = a->peer;
+    const Store__UserRow *account = a->peer ? NULL : apply_user(a, e->user);
+    row.holder = account ? account->holder : a->holder;
     occupant_set_body(a, &row, e->command);
     occupant_resize(a, &e->room,
                     occupant_people(e->room.row) +
@@ -472,6 +481,7 @@ void apply_occupant_enter(struct apply *a, const Store__RoomEnter *c)
         apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED);
         return;
     }
+    apply_occupant_wall_check(a, span_text(c->room), SPAN_NONE);
     if (c->is_update &&
         !apply_room_row_occupant(a, span_text(c->room), a->session->session_id)) {
         apply_refuse(a, REFUSAL_NOT_OCCUPANT);

@@ -7,6 +7,7 @@
 #include "replication/apply/apply_event.h"
 #include "replication/apply/chat/apply_message.h"
 #include "replication/apply/chat/apply_occupant.h"
+#include "replication/apply/chat/apply_occupant_wall.h"
 #include "replication/apply/chat/apply_room_end.h"
 #include "replication/apply/chat/apply_room_team.h"
 #include "replication/apply/chat/room_privilege.h"
@@ -214,7 +215,10 @@ static enum refusal room_check(struct apply *a, struct room_change *ch)
 {
     const Store__RoomChange *c = ch->command;
     const uint32_t members = ch->member_count, owners = ch->owner_count;
+    enum refusal refusal = apply_occupant_wall_change(a, &ch->room, c);
 
+    if (refusal)
+        return refusal;
     if ((c->config || c->vcard || c->is_destroyed) &&
         ch->by.affiliation != ROOM_PRIVILEGE_OWNER)
         return REFUSAL_NOT_ALLOWED;
@@ -223,11 +227,10 @@ static enum refusal room_check(struct apply *a, struct room_change *ch)
         return REFUSAL_HELD;
     if (room_is_reserved_twice(c))
         return REFUSAL_NICK_CONFLICT;
-    for (size_t i = 0; i < c->n_steps; i++) {
-        enum refusal refusal = room_check_step(a, ch, c->steps[i]);
-        if (refusal)
-            return refusal;
-    }
+    for (size_t i = 0; i < c->n_steps && !refusal; i++)
+        refusal = room_check_step(a, ch, c->steps[i]);
+    if (refusal)
+        return refusal;
     if (ch->member_count > members && ch->member_count > APPLY_ROOM_MEMBERS_MAX)
         return REFUSAL_TOO_MANY_MEMBERS;
     return owners > 0 && ch->owner_count == 0 && a->session ? REFUSAL_LAST_OWNER : REFUSAL_NONE;
@@ -558,6 +561,7 @@ void apply_room_change(struct apply *a, const Store__RoomChange *c)
         apply_refuse(a, REFUSAL_HOMED_AT_PEER);
         return;
     }
+    apply_occupant_wall_check(a, span_text(c->room), SPAN_NONE);
     if (!room_find(a, &ch))
         return;
     if (c->requester[0])

@@ -5,6 +5,7 @@
 #include "replication/apply/chat/apply_dedupe.h"
 #include "replication/apply/chat/apply_message.h"
 #include "replication/apply/compliance/apply_compliance.h"
+#include "replication/apply/compliance/apply_wall.h"
 
 void apply_transient_put(struct apply *a, const Store__MessagePut *c)
 {
@@ -12,6 +13,10 @@ void apply_transient_put(struct apply *a, const Store__MessagePut *c)
 
     if (!apply_message_is_new(a, c))
         return;
+    if (apply_wall_message_refusal(a, c)) {
+        apply_refuse(a, REFUSAL_WALLED);
+        return;
+    }
     if ((a->peer || apply_is_local(a, recipient)) && !apply_has_user(a, recipient)) {
         apply_refuse(a, REFUSAL_NO_SUCH_USER);
         return;

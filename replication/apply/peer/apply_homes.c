@@ -5,7 +5,9 @@
 
 #include "base/util/cleanup.h"
 #include "replication/apply/chat/apply_room_row.h"
+#include "replication/apply/compliance/apply_wall.h"
 #include "replication/apply/peer/apply_compare_state.h"
+#include "replication/apply/peer/apply_homes_scan.h"
 #include "replication/apply/peer/apply_outbox.h"
 #include "replication/apply/peer/apply_own_entry.h"
 #include "replication/apply/removal/removal_table.h"
@@ -19,9 +21,6 @@
 #define HOMES_ROOM PEERING__DIRECTORY_ENTRY__KIND__ROOM
 
 enum {
-    HOMES_PAGE = 200,
-    HOMES_PAGE_SIZE = 128 << 10,
-    HOMES_ATTRIBUTES_SIZE = 300, /* bytes; about what an entry gains when it is sent */
     HOMES_PURGE_STEP = 1000,
     HOMES_ENTRIES_MAX = 2000000, /* users and rooms per peer */
 };
@@ -337,6 +336,8 @@ void apply_homes_claim(struct apply *a, Store__PeerRow *peer,
     if (!entry->is_removed)
         homes_index(a, peer->id, entry, true);
     homes_follow_account(a, peer->id, former, entry);
+    if (entry->kind == HOMES_USER && read_wall_exists(a->view))
+        apply_wall_note_entry(a, former, entry);
     if (former && !entry->is_removed)
         return;
     *count = former ? *count - 1 : *count + 1;
@@ -419,29 +420,23 @@ bool apply_homes_purge(struct apply *a, Store__PeerRow *peer)
 
 /* ---- Our entries ------------------------------------------------------------------------ */
 
-static void homes_begin_scan(Store__PeerRow *peer)
-{
-    peer->is_scanning = true;
-    peer->scan_kind = HOMES_USER;
-    peer->scan_after = UNCONST("");
-}
-
 void apply_homes_begin_sync(struct apply *a, Store__PeerRow *peer)
 {
     peer->is_scanning = false;
     if (read_peer_is_current(peer))
         apply_compare_state_due(a, peer->id);
     else
-        homes_begin_scan(peer);
+        apply_homes_scan_begin(peer);
 }
 
 /* If the queue has no space for the change, a sync replaces it. */
-static void homes_send(struct apply *a, uint64_t peer, Peering__DirectoryEntry *entry)
+static void homes_send(struct apply *a, uint64_t peer, Peering__DirectoryEntry **entries,
+                       size_t count)
 {
     Peering__DirectoryPage page = PEERING__DIRECTORY_PAGE__INIT;
 
-    page.entries = &entry;
-    page.n_entries = 1;
+    page.entries = entries;
+    page.n_entries = count;
     Store__PeerRow *row = apply_outbox_add(a, peer, &page) ? NULL : apply_outbox_peer(a, peer);
     if (!row)
         return;
@@ -455,13 +450,34 @@ static void homes_announce(struct apply *a, Peering__DirectoryEntry *entry)
 
     homes_settle(a, span_text(entry->address), 0);
     for (size_t i = 0; i < peers->n_ids; i++)
-        homes_send(a, peers->ids[i], entry);
+        homes_send(a, peers->ids[i], &entry, 1);
 }
 
 void apply_homes_user_changed(struct apply *a, struct span user)
 {
     if (apply_peers(a)->n_ids > 0)
         homes_announce(a, apply_own_entry_user(a, user, apply_user(a, user)));
+}
+
+void apply_homes_teams_changed(struct apply *a, const struct apply_regrouped *note)
+{
+    const Store__PeerListRow *peers = apply_peers(a);
+
+    while (note && peers->n_ids > 0) {
+        Peering__DirectoryEntry *entries[APPLY_HOMES_SCAN_PAGE];
+        size_t count = 0, size = 0;
+        for (; note && count < APPLY_HOMES_SCAN_PAGE && size < APPLY_HOMES_SCAN_PAGE_SIZE;
+             note = note->next) {
+            const Store__UserRow *row = note->is_announced ? apply_user(a, note->user) : NULL;
+            if (!row || row->is_im_disabled ||
+                (note->next && span_equal(note->user, note->next->user)))
+                continue;
+            entries[count] = apply_own_entry_user(a, note->user, row);
+            size += peering__directory_entry__get_packed_size(entries[count++]);
+        }
+        for (size_t i = 0; count > 0 && i < peers->n_ids; i++)
+            homes_send(a, peers->ids[i], entries, count);
+    }
 }
 
 /* A full sync cannot tell why an address is gone, so the queue's limit does not apply. */
@@ -534,62 +550,6 @@ void apply_homes_introduce(struct apply *a, uint64_t peer, struct span user)
         row && homes_may_lack_users(a, row) ? apply_user(a, user) : NULL;
 
     if (account)
-        homes_send(a, peer, apply_own_entry_user(a, user, account));
-}
-
-/* The local rows after the cursor. Sets *ret_offset to where the address begins in their keys.
- */
-static struct apply_list homes_list_next(struct apply *a, const Store__PeerRow *peer,
-                                         size_t max, size_t *ret_offset)
-{
-    CLEANUP(strbuf_done) struct strbuf upper = {0};
-    const struct span after = span_text(peer->scan_after);
-    const bool is_user = peer->scan_kind == HOMES_USER;
-
-    if (is_user)
-        keyspace_text(&a->key, a->group, after);
-    else
-        keyspace_room(&a->key, a->group, KEYSPACE_ROOM, after);
-    *ret_offset = a->key.size - after.size - 1;
-    strbuf_add(&upper, span_first(strbuf_span(&a->key), *ret_offset));
-    keyspace_after_prefix(&upper);
-    strbuf_add_byte(&a->key, '\0');
-    return apply_list_range(a, is_user ? KEYSPACE_USERS : KEYSPACE_ROOMS, strbuf_span(&upper),
-                            max);
-}
-
-void apply_homes_scan(struct apply *a, Store__PeerRow *peer, uint32_t bulk_size)
-{
-    const size_t max =
-        bulk_size ? MIN(bulk_size / HOMES_ATTRIBUTES_SIZE + 1, HOMES_PAGE) : HOMES_PAGE;
-    Peering__DirectoryPage page = PEERING__DIRECTORY_PAGE__INIT;
-    size_t offset = 0, size = 0;
-
-    if (!peer->is_scanning)
-        return;
-    const struct apply_list rows = homes_list_next(a, peer, max, &offset);
-    page.entries = arena_zeroed(a->arena, (rows.count + 1) * sizeof(void *));
-    for (; page.n_entries < rows.count && size < HOMES_PAGE_SIZE; page.n_entries++) {
-        const struct apply_found *row = &rows.rows[page.n_entries];
-        const struct span address = span_text(row->key.ptr + offset);
-        page.entries[page.n_entries] =
-            peer->scan_kind == HOMES_USER
-                ? apply_own_entry_user(a, address, APPLY_UNPACK(a, row->value, store__user_row))
-                : apply_own_entry_room(a, address,
-                                       APPLY_UNPACK(a, row->value, store__room_row));
-        size += peering__directory_entry__get_packed_size(page.entries[page.n_entries]);
-    }
-    page.is_range = true;
-    page.kind = peer->scan_kind;
-    page.after = peer->scan_after;
-    page.is_last = page.n_entries == rows.count && rows.count < max;
-    if (!(bulk_size ? apply_outbox_add_bulk : apply_outbox_add)(a, peer->id, &page))
-        return;
-    if (!page.is_last) {
-        peer->scan_after = page.entries[page.n_entries - 1]->address;
-        return;
-    }
-    homes_begin_scan(peer);
-    peer->scan_kind = HOMES_ROOM;
-    peer->is_scanning = page.kind == HOMES_USER;
+        homes_send(a, peer,
+                   (Peering__DirectoryEntry *[]){apply_own_entry_user(a, user, account)}, 1);
 }

@@ -17,6 +17,9 @@
 void apply_homes_user_changed(struct apply *a, struct span user);
 void apply_homes_room_changed(struct apply *a, struct span name, const Store__RoomRow *room);
 
+/* The same for the users of a list, whose entries have their teams. */
+void apply_homes_teams_changed(struct apply *a, const struct apply_regrouped *note);
+
 /* The account's ID in a peer's entry. It is "" without a version, because the IDs of earlier
  * releases do not last. */
 const char *apply_homes_account(const Peering__DirectoryEntry *entry);
@@ -53,10 +56,9 @@ void apply_homes_domains(struct apply *a, const Store__PeerRow *peer,
 
 void apply_homes_receive(struct apply *a, uint64_t id, const Peering__DirectoryPage *page);
 
-/* Requests a comparison, or begins a full sync to a peer of an earlier release; and queues the
- * next page of that. The caller stores the row. */
+/* Requests a comparison, or begins a full sync to a peer of an earlier release. The caller
+ * stores the row. */
 void apply_homes_begin_sync(struct apply *a, Store__PeerRow *peer);
-void apply_homes_scan(struct apply *a, Store__PeerRow *peer, uint32_t bulk_size);
 
 /* One step of removing a peer's entries. Returns whether none is left. */
 bool apply_homes_purge(struct apply *a, Store__PeerRow *peer);

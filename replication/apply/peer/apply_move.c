@@ -21,6 +21,7 @@
 #include "replication/raft/level.h"
 #include "replication/read/read_identity.h"
 #include "replication/read/read_move.h"
+#include "replication/read/read_wall.h"
 
 #define MOVE_PART(name)  APPLY_MOVE_ROW_PART(name)
 #define MOVE_STATE(name) APPLY_MOVE_ROW_STATE(name)
@@ -31,8 +32,9 @@ enum {
     MOVE_LOGOUT_MS = 150, /* for the unavailable presence, which only the home may send */
 };
 
-static enum refusal move_refusal(struct apply *a, struct span user)
+static enum refusal move_refusal(struct apply *a, struct span user, uint64_t peer)
 {
+    const struct read_wall_sides sides = read_wall_sides(a->view, user);
     const Store__UserRow *row = apply_user(a, user);
 
     if (!row || row->is_im_disabled)
@@ -41,6 +43,9 @@ static enum refusal move_refusal(struct apply *a, struct span user)
         return REFUSAL_DUPLICATE;
     if (apply_counters(a, user)->is_not_moved)
         return REFUSAL_NOT_MOVED;
+    const Store__PeerRow *home = read_wall_has_side(&sides) ? apply_outbox_peer(a, peer) : NULL;
+    if (home && !home->walls_digest)
+        return REFUSAL_WALLED;
     return apply_policy_holds(a, user) ? REFUSAL_HELD : REFUSAL_NONE;
 }
 
@@ -133,7 +138,8 @@ static void move_offer(struct apply *a, const Store__PeerRow *peer, char *user)
     const Store__PeerMoveRow *former = apply_move_row_get(a, span_text(user));
     const bool is_moving = former && read_move_is_pending(former) &&
                            (former->state != MOVE_STATE(SENT) || former->started_us);
-    enum refusal refusal = is_moving ? REFUSAL_MOVING : move_refusal(a, span_text(user));
+    enum refusal refusal =
+        is_moving ? REFUSAL_MOVING : move_refusal(a, span_text(user), peer->id);
     Store__PeerMoveRow row = STORE__PEER_MOVE_ROW__INIT;
 
     if (refusal) {
@@ -184,7 +190,7 @@ static void move_copy(struct apply_move_send *m)
     enum refusal refusal =
         has_level && strcmp(apply_address_account(a, user), m->row->account_id) != 0
             ? REFUSAL_NO_SUCH_USER
-            : move_refusal(a, user);
+            : move_refusal(a, user, m->row->peer_id);
     const Store__UserRow *account = apply_user(a, user);
 
     if (refusal || !account) {

@@ -22,6 +22,7 @@
 #include "replication/apply/user/apply_item.h"
 #include "replication/apply/user/apply_purge.h"
 #include "replication/apply/user/apply_roster.h"
+#include "replication/apply/user/apply_team.h"
 #include "replication/apply/user/apply_users.h"
 #include "replication/raft/level.h"
 #include "replication/read/read_identity.h"
@@ -149,7 +150,11 @@ void apply_move_in_account(struct apply *a, const Peering__MovePart *part)
     row->arrived_us = a->stamp_us;
     if (apply_has_level(a, LEVEL_DEVICE_PASSWORDS))
         row->device_passwords = part->device_passwords;
+    if (apply_has_level(a, LEVEL_HOLDERS))
+        row->holder = part->holder;
     apply_user_put(a, user, row);
+    for (size_t i = 0; i < part->n_walled_teams && apply_has_level(a, LEVEL_WALLS); i++)
+        apply_team_take_in(a, part->walled_teams[i], user);
     Store__FeedRow feed = STORE__FEED_ROW__INIT; /* for those who watch the user at the peer */
     feed.kind = STORE__FEED_ROW__KIND__USER_CHANGED;
     feed.user = part->user;

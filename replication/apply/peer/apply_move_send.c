@@ -2,6 +2,7 @@
 #include "replication/apply/peer/apply_move_send.h"
 
 #include "base/util/cleanup.h"
+#include "replication/apply/compliance/apply_wall.h"
 #include "replication/apply/peer/apply_move_push.h"
 #include "replication/apply/peer/apply_move_row.h"
 #include "replication/apply/peer/apply_outbox.h"
@@ -322,6 +323,8 @@ Peering__MovePart *apply_move_send_account(struct apply_move_send *m,
     part->account->is_disabled = account->is_disabled;
     part->account->person = account->person;
     part->device_passwords = account->device_passwords;
+    part->holder = account->holder;
+    part->n_walled_teams = apply_wall_teams(a, user, &part->walled_teams);
     part->directory_entry = apply_move_row_entry(a, m->user);
     if (!part->directory_entry)
         part->reason = apply_address_account(a, user);

@@ -5,6 +5,7 @@
 
 #include "base/util/cleanup.h"
 #include "proto/rpc/rpc_message.h"
+#include "replication/apply/compliance/apply_wall.h"
 #include "replication/apply/user/apply_address.h"
 #include "replication/raft/level.h"
 #include "replication/read/read_identity.h"
@@ -12,7 +13,7 @@
 #include "replication/read/read_peer.h"
 
 enum {
-    OWN_ENTRY_ATTRIBUTES_MAX = 3,
+    OWN_ENTRY_ATTRIBUTES_MAX = 4,
     OWN_ENTRY_HIDDEN_ROOM_VERSION = 3, /* 1 stands for an entry without a version */
 };
 
@@ -84,6 +85,7 @@ uint64_t apply_own_entry_user_version(struct apply *a, struct span user,
         strbuf_add(&content, strbuf_span(&a->value));
     if (apply_has_level(a, LEVEL_PEER_FEATURES))
         own_entry_add_numbers(a, user, entry, &content);
+    strbuf_add(&content, apply_wall_labels(a, user));
     return read_peer_hash(strbuf_span(&content)) | 1;
 }
 
@@ -117,6 +119,9 @@ Peering__DirectoryEntry *apply_own_entry_user(struct apply *a, struct span user,
         return entry;
     entry->is_hidden = row->is_disabled;
     entry->person = row->person;
+    const struct span labels = apply_wall_labels(a, user);
+    if (labels.size)
+        apply_own_entry_add(a, entry, READ_WALL_ATTRIBUTE, labels);
     const char *account = apply_address_account(a, user);
     if (!account[0])
         return entry;

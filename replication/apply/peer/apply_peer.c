@@ -2,10 +2,12 @@
 #include "replication/apply/peer/apply_peer.h"
 
 #include "replication/apply/apply_time.h"
+#include "replication/apply/compliance/apply_wall.h"
 #include "replication/apply/peer/apply_compare.h"
 #include "replication/apply/peer/apply_erasure.h"
 #include "replication/apply/peer/apply_federation.h"
 #include "replication/apply/peer/apply_homes.h"
+#include "replication/apply/peer/apply_homes_scan.h"
 #include "replication/apply/peer/apply_inbound.h"
 #include "replication/apply/peer/apply_move.h"
 #include "replication/apply/peer/apply_outbox.h"
@@ -232,6 +234,8 @@ static void peer_step_remove(struct apply *a, Store__PeerRow *row)
         apply_homes_domains(a, row, NULL);
         apply_room_mirror_forget_peer(a, row->id);
         apply_move_forget_peer(a, row->id);
+        apply_wall_set_peer(a, row->id, NULL);
+        (void)apply_wall_touch(a);
         peer_forget_dialback_secret(a);
         peer_switch_authority(a);
     }
@@ -277,9 +281,16 @@ static void peer_step_describe(struct apply *a, Store__PeerRow *row, const Store
     row->cluster = cluster;
     const bool was_current = read_peer_is_current(row);
     row->authorities = c->authorities;
-    /* From level 4 on, directory entries have the users' numbers. */
-    if (read_peer_is_current(row) != was_current || (c->features && !row->features))
+    /* From level 4 on, directory entries have the users' numbers; from level 5 on, their teams.
+     */
+    if (read_peer_is_current(row) != was_current || (c->features && !row->features) ||
+        (c->walls && !row->walls_digest))
         peer_begin_sync(a, row);
+    if (c->walls) /* otherwise its walls stay, because it may only have been restored */
+        apply_wall_set_peer(a, row->id, c->walls);
+    row->walls_digest = c->walls ? read_wall_digest(c->walls) : 0;
+    if (cluster->n_domains != former->n_domains)
+        (void)apply_wall_touch(a);
     row->mesh = c->mesh;
     row->features = c->features;
     apply_outbox_peer_put(a, row);

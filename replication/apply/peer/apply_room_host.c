@@ -66,6 +66,7 @@ static void room_host_enter(struct apply *a, const Peering__RoomRequest *request
     enter.occupants_max = limits->occupants_max;
     enter.entered_max = limits->entered_max;
     enter.made_max = limits->made_max;
+    a->holder = apply_has_level(a, LEVEL_HOLDERS) ? request->holder : 0;
     apply_occupant_enter(a, &enter);
 }
 

@@ -135,6 +135,9 @@ bool apply_room_mirror_enter(struct apply *a, const Store__RoomEnter *c)
     request.password = c->password;
     request.is_joining = c->is_joining;
     request.history = c->history;
+    const Store__UserRow *account =
+        is_entry ? apply_user(a, span_text(a->session->user)) : NULL;
+    request.holder = account ? account->holder : 0;
     apply_homes_introduce(a, host, span_text(a->session->user));
     if (!peer || (!peer->is_up && !is_occupant)) {
         apply_refuse(a, REFUSAL_HOST_UNREACHABLE);

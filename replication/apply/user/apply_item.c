@@ -8,6 +8,7 @@
 #include "replication/apply/user/apply_account.h"
 #include "replication/apply/user/apply_pubsub.h"
 #include "replication/raft/level.h"
+#include "replication/read/read_wall.h"
 
 /* ---- Rows ------------------------------------------------------------------------------- */
 
@@ -546,7 +547,8 @@ void apply_item_subscribe(struct apply *a, const Store__ItemSubscribe *c)
     }
     Store__ItemNodeRow *node = apply_item_node(a, owner, c->node);
     /* NOLINTNEXTLINE(readability-suspicious-call-argument): the owner's list */
-    const bool is_blocked = apply_is_blocked(a, owner, READ_PRIVACY_OTHER, user);
+    const bool is_blocked = apply_is_blocked(a, owner, READ_PRIVACY_OTHER, user) ||
+                            read_wall_separates(a->view, owner, user);
     if (!node || node->options->access != STORE__ITEM_ACCESS__ACCESS_OPEN || is_blocked) {
         apply_outcome(a, STORE__RESULT__OUTCOME__NOT_FOUND);
         return;

@@ -7,6 +7,7 @@
 #include "replication/apply/chat/apply_prefs.h"
 #include "replication/apply/chat/apply_room_row.h"
 #include "replication/apply/chat/apply_session.h"
+#include "replication/apply/compliance/apply_wall.h"
 #include "replication/apply/peer/apply_homes.h"
 #include "replication/apply/user/apply_account.h"
 #include "replication/apply/user/apply_address.h"
@@ -17,6 +18,7 @@
 #include "replication/apply/user/apply_pubsub.h"
 #include "replication/apply/user/apply_roster.h"
 #include "replication/apply/user/apply_token.h"
+#include "replication/raft/level.h"
 
 enum { RENAME_FORWARD_S_MAX = 10 * 366 * 24 * 3600 };
 
@@ -66,6 +68,7 @@ static void rename_counters(struct apply *a, struct span from, struct span to)
 
     apply_counters_delete(a, from);
     apply_counters_put(a, to, counters);
+    (void)apply_wall_touch(a);
     if (counters->policy)
         rename_policy(a, from, to);
     for (size_t i = 0; i < counters->n_teams; i++)
@@ -79,6 +82,7 @@ static void rename_user_row(struct apply *a, struct span from, struct span to,
     keyspace_text(&a->key, a->group, from);
     apply_delete(a, KEYSPACE_USERS);
     row->roster_index = row->block_index = row->credentials_index = a->index;
+    row->holder = apply_has_level(a, LEVEL_HOLDERS) ? a->stamp_us : 0;
     apply_device_password_rename(a, row);
     apply_user_put(a, to, row);
     apply_account_person(a, to, row->person);

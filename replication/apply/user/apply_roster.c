@@ -5,6 +5,7 @@
 
 #include "replication/apply/applier.h"
 #include "replication/apply/apply.h"
+#include "replication/apply/compliance/apply_wall.h"
 #include "replication/apply/peer/apply_component.h"
 #include "replication/apply/peer/apply_homes.h"
 #include "replication/apply/peer/apply_outbox.h"
@@ -255,7 +256,8 @@ static bool roster_deliver(struct apply *a, struct roster_side *from, struct ros
         to->row.pending_body = body;
     if (is_granted)
         roster_answer(a, from, STORE__SUBSCRIBE_KIND__SUBSCRIBE_GRANT);
-    if (is_shown && !apply_is_blocked(a, to->user, READ_PRIVACY_OTHER, from->user))
+    if (is_shown && !apply_is_blocked(a, to->user, READ_PRIVACY_OTHER, from->user) &&
+        !read_wall_separates(a->view, from->user, to->user))
         roster_show(a, to->user, from->user, kind, body);
     return true;
 }
@@ -289,12 +291,16 @@ static enum refusal roster_refusal(struct apply *a, const Store__Subscribe *c)
     if (apply_realm(a, from) == ROUTING_ELSEWHERE || apply_realm(a, to) == ROUTING_ELSEWHERE ||
         (!apply_is_local(a, from) && !apply_is_local(a, to)))
         return REFUSAL_REMOTE_SERVER_NOT_FOUND;
-    if ((c->kind == STORE__SUBSCRIBE_KIND__SUBSCRIBE_ASK ||
-         c->kind == STORE__SUBSCRIBE_KIND__SUBSCRIBE_GRANT) &&
-        apply_is_blocked(a, from, READ_PRIVACY_OTHER, to))
-        return REFUSAL_BLOCKED_BY_SENDER; /* XEP-0191, 3.3: the sender's own block comes first
-                                           */
-    return REFUSAL_NONE;
+    if (c->kind != STORE__SUBSCRIBE_KIND__SUBSCRIBE_ASK &&
+        c->kind != STORE__SUBSCRIBE_KIND__SUBSCRIBE_GRANT)
+        return REFUSAL_NONE;
+    /* A peer's stanza has already changed that side's item, and the two must agree. It is not
+     * shown, and no presence follows it. */
+    if (a->peer <= ROUTING_FEDERATION && apply_wall_refusal(a, from, to, "subscription"))
+        return REFUSAL_WALLED;
+    /* XEP-0191, 3.3: the sender's own block comes first. */
+    return apply_is_blocked(a, from, READ_PRIVACY_OTHER, to) ? REFUSAL_BLOCKED_BY_SENDER
+                                                             : REFUSAL_NONE;
 }
 
 void apply_roster_subscribe(struct apply *a, const Store__Subscribe *c)

@@ -8,6 +8,7 @@
 #include "replication/apply/apply_event.h"
 #include "replication/apply/apply_grace.h"
 #include "replication/apply/compliance/apply_holds.h"
+#include "replication/apply/compliance/apply_wall.h"
 #include "replication/apply/removal/removal_save.h"
 #include "replication/apply/removal/removal_table.h"
 #include "replication/apply/user/apply_contact_group.h"
@@ -87,6 +88,7 @@ static void team_join(struct apply *a, const char *team, struct span user, Store
     keyspace_mention(&a->key, a->group, span_text(team), KEYSPACE_MENTION_TEAM, user);
     apply_put_bytes(a, KEYSPACE_MENTIONS, SPAN(""));
     row->user_count++;
+    apply_wall_note_team(a, team, user);
     apply_event(a, "team.joined", span_text(team), user);
 }
 
@@ -103,6 +105,7 @@ static bool team_drop(struct apply *a, const char *team, struct span user, Store
     keyspace_mention(&a->key, a->group, span_text(team), KEYSPACE_MENTION_TEAM, user);
     apply_delete(a, KEYSPACE_MENTIONS);
     row->user_count--;
+    apply_wall_note_team(a, team, user);
     apply_event(a, "team.left", span_text(team), user);
     return true;
 }
@@ -283,6 +286,21 @@ static void team_change_members(struct apply *a, const Store__TeamChange *c,
     apply_team_put(a, c->team, row);
 }
 
+void apply_team_take_in(struct apply *a, const char *team, struct span user)
+{
+    Store__TeamRow fresh = STORE__TEAM_ROW__INIT;
+    Store__TeamRow *row = apply_team(a, team);
+
+    if (!team_is_name(a, span_text(team)) ||
+        apply_counters(a, user)->n_teams >= APPLY_TEAM_TEAMS_MAX)
+        return;
+    if (!row) /* team.created precedes team.joined */
+        apply_team_put(a, team, row = &fresh);
+    team_join(a, team, user, row);
+    apply_contact_group_follow(a, team, row, (char *[]){apply_text(a, user)}, 1);
+    apply_team_put(a, team, row);
+}
+
 static void team_set_role(struct apply *a, const Store__TeamChange *c, Store__TeamRow *row)
 {
     const struct apply_list users = team_members(a, c->team, SIZE_MAX);
@@ -377,6 +395,7 @@ static void team_merge(struct apply *a, const Store__TeamChange *c, Store__TeamR
         return;
     apply_team_put(a, c->merged_into, target); /* the users' roles are read from it */
     const struct apply_list users = team_members(a, c->team, TEAM_USERS_MAX);
+    apply_wall_note_merge(a, c->team, c->merged_into, users.count < TEAM_USERS_MAX);
     for (size_t i = 0; i < users.count; i++) {
         const struct span user = users.rows[i].key;
         (void)team_drop(a, c->team, user, row);

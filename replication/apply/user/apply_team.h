@@ -31,6 +31,10 @@ void apply_team_put(struct apply *a, const char *name, const Store__TeamRow *row
 /* Gives a user without a role of their own the highest role of their teams, or none. */
 void apply_team_set_user_role(struct apply *a, struct span user);
 
+/* Puts a user who arrives from a peer into a team, which is created if needed. That does not
+ * give the team's role. */
+void apply_team_take_in(struct apply *a, const char *team, struct span user);
+
 /* Removes a deleted user from all teams. */
 void apply_team_forget(struct apply *a, struct span user);
 

@@ -111,6 +111,7 @@ static void directory_identify(struct apply *a, struct span user, Store__UserRow
 
     if (!apply_has_level(a, LEVEL_ACCOUNT_IDS))
         return;
+    row->holder = apply_has_level(a, LEVEL_HOLDERS) ? a->stamp_us : 0;
     row->created_index = a->peer || apply_peer_of(a, user) ? 0 : a->index;
     if (apply_checked(a, read_object_exists(a->view, READ_OBJECT_USER, user)) != 0)
         return;

@@ -35,6 +35,7 @@ import { SingleSignOn } from "./sso";
 import { TeamPage, Teams } from "./teams";
 import { UserPage } from "./user";
 import { Users } from "./users";
+import { Walls } from "./walls";
 
 export interface Page {
   path: string;
@@ -118,6 +119,7 @@ function fullMenu(cluster: string): Group[] {
             page("teams", t("Teams"), Teams),
             page("team", "", TeamPage),
             page("contact-groups", t("Contact groups"), ContactGroups),
+            page("walls", t("Walls"), Walls),
           ),
         ),
         entry(

@@ -147,6 +147,7 @@ static void no_two_kinds_of_row_share_a_prefix(void **state)
                  KEYSPACE_CONTACT_GROUP_TAGS(TAG)),
         TAGS(KEYSPACE_CLUSTER_TAGS(TAG)),
         TAGS(KEYSPACE_PEER_TAGS(TAG)),
+        TAGS(KEYSPACE_WALL_TAGS(TAG)),
         TAGS(KEYSPACE_SOURCE_TAGS(TAG)),
         TAGS(KEYSPACE_REMOVAL_TAGS(TAG)),
         TAGS(KEYSPACE_DELETION_TAGS(TAG)),

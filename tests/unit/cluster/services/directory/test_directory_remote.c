@@ -115,7 +115,7 @@ static void check_search(const struct directory_remote *r)
     struct directory_terms_condition conditions[2 * CLAUSES] = {0};
     const struct directory_terms_clause clauses[CLAUSES] = {{&conditions[0]}, {&conditions[2]}};
     const struct directory_remote_query query = {clauses, CLAUSES, draw(2), draw(2),
-                                                 WANTED,  note,    &offered};
+                                                 WANTED,  note,    NULL,    &offered};
 
     for (size_t i = 0; i < COUNT_OF(conditions); i++) {
         conditions[i].count = 1 + draw(2);

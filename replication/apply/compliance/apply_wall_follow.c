@@ -1,0 +1,108 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "replication/apply/compliance/apply_wall_follow.h"
+
+#include "base/util/cleanup.h"
+#include "replication/apply/chat/apply_occupant_wall.h"
+#include "replication/apply/compliance/apply_wall.h"
+#include "replication/apply/peer/apply_homes.h"
+#include "replication/apply/peer/apply_outbox.h"
+#include "replication/read/read_peer.h"
+
+/* Of one step. Each takes some tens of milliseconds. */
+enum { WALL_FOLLOW_ROOMS_MAX = 10000, WALL_FOLLOW_OCCUPANTS_MAX = 10000 };
+
+void apply_wall_follow_rooms(struct apply *a)
+{
+    CLEANUP(strbuf_done) struct strbuf upper = {0};
+    Store__WallHeadRow *head = read_wall_head(a->view, a->arena);
+    size_t occupant_count = 0, at = 0;
+
+    if (!head || !head->has_unchecked_rooms)
+        return;
+    keyspace_room(&upper, a->group, KEYSPACE_ROOM, SPAN_NONE);
+    const size_t offset = upper.size;
+    keyspace_after_prefix(&upper);
+    keyspace_room(&a->key, a->group, KEYSPACE_ROOM, span_text(head->checked_room));
+    strbuf_add_byte(&a->key, '\0');
+    const struct apply_list rows =
+        apply_list_range(a, KEYSPACE_ROOMS, strbuf_span(&upper), WALL_FOLLOW_ROOMS_MAX);
+    for (; at < rows.count && occupant_count < WALL_FOLLOW_OCCUPANTS_MAX; at++) {
+        const Store__RoomRow *row = APPLY_UNPACK(a, rows.rows[at].value, store__room_row);
+        head->checked_room = UNCONST(rows.rows[at].key.ptr + offset);
+        if (!row || row->occupant_count == 0)
+            continue;
+        occupant_count += row->occupant_count;
+        apply_occupant_wall_check(a, span_text(head->checked_room), SPAN_NONE);
+    }
+    head->has_unchecked_rooms = at < rows.count || rows.count == WALL_FOLLOW_ROOMS_MAX;
+    apply_wall_put_head(a, head);
+}
+
+/* A peer's user has no sessions here, but its rooms have a mirror at that peer. */
+static void wall_follow_remote_user(struct apply *a, struct span user, uint64_t peer)
+{
+    read_peer_key(&a->key, KEYSPACE_PEER_ROOM_SEQUENCE, peer, SPAN_NONE);
+    const size_t offset = a->key.size;
+    const struct apply_list rooms = apply_list_prefix(a, KEYSPACE_MENTIONS, SIZE_MAX);
+
+    for (size_t i = 0; i < rooms.count; i++) {
+        const struct span room = span_text(rooms.rows[i].key.ptr + offset);
+        if (apply_room_row_has_person(a, room, user))
+            apply_occupant_wall_check(a, room, user);
+    }
+}
+
+static void wall_follow_user(struct apply *a, struct span user)
+{
+    const struct read_wall_sides sides = read_wall_sides(a->view, user);
+
+    if (!read_wall_has_side(&sides))
+        return;
+    if (apply_peer_of(a, user)) {
+        wall_follow_remote_user(a, user, apply_peer_of(a, user));
+        return;
+    }
+    keyspace_text(&a->key, a->group, user);
+    const struct apply_list ids = apply_list_prefix(a, KEYSPACE_SESSIONS_OF, SIZE_MAX);
+    for (size_t i = 0; i < ids.count; i++) {
+        const struct span id = keyspace_tail(ids.rows[i].key, KEYSPACE_SESSION_SIZE);
+        const Store__RoomSessionRow *entered =
+            apply_room_row_entered(a, (ProtobufCBinaryData){id.size, UNCONST(id.ptr)});
+        for (size_t k = 0; k < entered->n_rooms; k++)
+            apply_occupant_wall_check(a, span_text(entered->rooms[k]), user);
+    }
+}
+
+/* The users of a team that others were merged into have new labels. */
+static void wall_follow_aliases(struct apply *a)
+{
+    const Store__PeerListRow *peers = apply_peers(a);
+
+    for (size_t i = 0; i < peers->n_ids; i++) {
+        Store__PeerRow *peer = apply_outbox_peer(a, peers->ids[i]);
+        if (!peer)
+            continue;
+        apply_homes_begin_sync(a, peer);
+        apply_outbox_peer_put(a, peer);
+    }
+}
+
+void apply_wall_follow(struct apply *a)
+{
+    bool has_new_sides = false;
+
+    if (!a->regrouped && !a->has_new_walls)
+        return;
+    apply_counters_write(a); /* the sides are read from the view */
+    apply_homes_teams_changed(a, a->regrouped);
+    if (a->has_new_wall_aliases)
+        wall_follow_aliases(a);
+    for (const struct apply_regrouped *note = a->regrouped; note; note = note->next)
+        has_new_sides |= note->has_new_sides;
+    if (has_new_sides && apply_wall_touch(a))
+        for (const struct apply_regrouped *note = a->regrouped; note; note = note->next)
+            if (note->has_new_sides)
+                wall_follow_user(a, note->user);
+    if (a->has_new_walls)
+        apply_wall_follow_rooms(a);
+}

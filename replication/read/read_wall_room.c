@@ -1,0 +1,148 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "replication/read/read_wall_room.h"
+
+#include <string.h>
+
+#include "base/util/cleanup.h"
+#include "replication/read/read.h"
+#include "replication/read/read_room.h"
+
+struct read_wall_sides read_wall_room_stored(const struct read_wall_room *room)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    struct read_wall_sides stored = {0}, sides = {0};
+
+    if (room->row->wall_sides.len != sizeof(stored))
+        return sides;
+    memcpy(&stored, room->row->wall_sides.data, sizeof(stored));
+    const Store__WallHeadRow *head = read_wall_head(room->view, &arena);
+    if (head && head->table_index == room->row->walls_index)
+        return stored;
+    /* A later wall may have got the number of one that has ended. */
+    const Store__WallTableRow *table = read_wall_table(room->view, &arena);
+    for (size_t i = 0; i < table->n_slots; i++)
+        for (int side = 0; side < 2; side++)
+            if (table->slots[i]->since_index <= room->row->walls_index &&
+                read_wall_is_on(&stored, table->slots[i]->number, side))
+                read_wall_put_on(&sides, table->slots[i]->number, side);
+    return sides;
+}
+
+/* ---- Deciding --------------------------------------------------------------------------- */
+
+enum wall_room_rank {
+    WALL_ROOM_CREATOR = 1, /* who is still an owner */
+    WALL_ROOM_OWNER,
+    WALL_ROOM_MEMBER,
+    WALL_ROOM_TEAM,
+    WALL_ROOM_OCCUPANT,
+};
+
+struct wall_room_claim {
+    enum wall_room_rank rank; /* 0: none */
+    int side;
+    uint64_t order;
+};
+
+struct wall_room_vote {
+    uint16_t numbers[READ_WALL_MAX]; /* of the undecided walls */
+    struct wall_room_claim claims[READ_WALL_MAX];
+    size_t count;
+};
+
+static void wall_room_count(struct wall_room_vote *v, struct read_wall_sides sides,
+                            struct wall_room_claim claim)
+{
+    for (size_t i = 0; i < v->count; i++) {
+        struct wall_room_claim *best = &v->claims[i];
+        claim.side = read_wall_is_on(&sides, v->numbers[i], 1);
+        if (read_wall_is_on(&sides, v->numbers[i], 0) != claim.side &&
+            (!best->rank || claim.rank < best->rank ||
+             (claim.rank == best->rank && claim.order < best->order)))
+            *best = claim;
+    }
+}
+
+static struct read_wall_sides wall_room_person(const struct read_wall_room *room,
+                                               struct span address)
+{
+    address = span_first(address, span_index(address, '/'));
+    return room->new_wall ? read_wall_sides_of_new(room->view, room->new_wall, address)
+                          : read_wall_sides(room->view, address);
+}
+
+static struct read_wall_sides wall_room_team(const struct read_wall_room *room,
+                                             const char *team)
+{
+    struct read_wall_sides sides = {0};
+
+    if (!room->new_wall)
+        return read_wall_team_sides(room->view, team);
+    if (strcmp(team, room->new_wall->team) == 0 ||
+        strcmp(team, room->new_wall->other_team) == 0)
+        read_wall_put_on(&sides, 0, strcmp(team, room->new_wall->team) != 0);
+    return sides;
+}
+
+static void wall_room_count_all(struct wall_room_vote *v, const struct read_wall_room *room)
+{
+    READ_EACH (read_room_members, it, room->view, room->name, NULL) {
+        struct wall_room_claim claim = {.rank = WALL_ROOM_MEMBER, .order = it.row->stamp_us};
+        if (it.row->affiliation == STORE__ROOM_AFFILIATION__AFFILIATION_OWNER)
+            claim.rank =
+                span_is(it.address, room->row->maker) ? WALL_ROOM_CREATOR : WALL_ROOM_OWNER;
+        if (it.row->affiliation >= STORE__ROOM_AFFILIATION__AFFILIATION_MEMBER)
+            wall_room_count(v, wall_room_person(room, it.address), claim);
+    }
+    for (size_t i = 0; i < room->row->n_teams; i++)
+        wall_room_count(v, wall_room_team(room, room->row->teams[i]),
+                        (struct wall_room_claim){.rank = WALL_ROOM_TEAM, .order = i});
+    READ_EACH (read_room_occupants, it, room->view, room->name, NULL)
+        wall_room_count(
+            v, wall_room_person(room, span_text(it.row->address)),
+            (struct wall_room_claim){.rank = WALL_ROOM_OCCUPANT, .order = it.row->entered});
+}
+
+void read_wall_room_decide(const struct read_wall_room *room,
+                           const struct read_wall_sides *wanted, struct read_wall_sides *sides)
+{
+    struct wall_room_vote v;
+
+    v.count = 0;
+    for (unsigned number = 0; number < READ_WALL_MAX; number++)
+        if ((read_wall_is_on(wanted, number, 0) || read_wall_is_on(wanted, number, 1)) &&
+            !read_wall_is_on(sides, number, 0) && !read_wall_is_on(sides, number, 1)) {
+            v.claims[v.count] = (struct wall_room_claim){0};
+            v.numbers[v.count++] = (uint16_t)number;
+        }
+    if (v.count > 0)
+        wall_room_count_all(&v, room);
+    for (size_t i = 0; i < v.count; i++)
+        if (v.claims[i].rank)
+            read_wall_put_on(sides, v.numbers[i], v.claims[i].side);
+}
+
+uint64_t read_wall_room_excludes(const struct statedb_view *view, struct span room,
+                                 struct span address)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    const struct read_wall_sides person = read_wall_sides(view, address);
+    READ_OWNED Store__RoomRow *row = NULL;
+    uint64_t since_us = UINT64_MAX;
+
+    if (!read_wall_has_side(&person) || read_room(view, room, &row) != 1 || row->host_peer)
+        return 0;
+    const struct read_wall_room found = {view, room, row, NULL};
+    struct read_wall_sides sides = read_wall_room_stored(&found);
+    read_wall_room_decide(&found, &person, &sides);
+    if (!read_wall_room_opposes(&sides, &person))
+        return 0;
+    const Store__WallTableRow *table = read_wall_table(view, &arena);
+    for (size_t i = 0; i < table->n_slots; i++) {
+        const Store__WallSlot *slot = table->slots[i];
+        if (read_wall_opposes_at(&sides, &person, slot->number) ||
+            read_wall_opposes_at(&person, &person, slot->number))
+            since_us = MIN(since_us, slot->since_us);
+    }
+    return since_us == UINT64_MAX ? 1 : MAX(since_us, 1); /* the wall may just have ended */
+}

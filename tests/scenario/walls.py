@@ -1,0 +1,460 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: Apache-2.0
+"""Ethical walls: each way of contact, rooms, the commands of the manual, and the console."""
+
+import contextlib
+import functools
+import pathlib
+import shlex
+import sys
+import uuid
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
+import cases
+import occupant
+import sip
+from cases import case, expect, wait_for
+from component_wire import GATEWAY, SECRET, component
+from console_page import act, browser, inspect, row, to_close
+from manual import adapted, commands
+from peers import RelayedServer, peer, subscribe, wait_drained
+from people import chat, condition, roster, state
+from provisioning import ctl_json, findings, uds_url, web_session
+from released import PREVIOUS, released_build
+from scim_client import Scim, members
+from server import DOMAIN, Cluster
+from temporary_watcher import Watcher
+from wall_people import FORBIDDEN, Person, log_in
+from wire import CLIENT, MAM, SM, show
+
+PAGE = "operate/walls.md#"
+REFUSED = ("policy-violation", FORBIDDEN)
+PUBSUB = "http://jabber.org/protocol/pubsub"
+
+
+@functools.cache
+def east():
+    return to_close.enter_context(contextlib.closing(RelayedServer(name="east"))).start()
+
+
+@functools.cache
+def west():
+    node = RelayedServer(name="west", pki=east().pki)
+    to_close.enter_context(contextlib.closing(node)).start()
+    peer(east(), node)
+    return node
+
+
+class Desk:
+    """A trader, an analyst and a clerk, who are contacts; and the two teams."""
+
+    def __init__(self, node=None, analyst_node=None):
+        self.node, self.mark = node or east(), f"w{uuid.uuid4().hex[:6]}"
+        self.traders, self.analysts = f"{self.mark}-traders", f"{self.mark}-analysts"
+        self.node.ctl("team", "join", self.analysts)
+        self.trader = self.hire("trader", self.node, self.traders)
+        self.analyst = self.hire("analyst", analyst_node or self.node, self.analysts)
+        self.clerk = self.hire("clerk", self.node)
+        for at in {self.node, self.analyst.server}:
+            wait_drained(at)
+        subscribe(self.trader, self.analyst)
+        subscribe(self.trader, self.clerk)
+        subscribe(self.analyst, self.clerk)
+
+    def hire(self, role, node, *teams):
+        node.add_users(self.mark + role)
+        for team in teams:
+            node.ctl("team", "join", team, self.mark + role)
+        return log_in(node, self.mark + role)
+
+    @contextlib.contextmanager
+    def wall(self, *other):
+        other = other or [self.analysts]
+        yield self.node.ctl("wall", "add", self.mark, self.traders, *other, "--yes")
+        self.node.ctl("wall", "remove", self.mark, "--yes")
+
+    def flush(self, sender, receiver):
+        """What the sender has sent has arrived by now, or never will."""
+        for one, other in ((sender, self.clerk), (self.clerk, receiver)):
+            word = uuid.uuid4().hex
+            one.message(other.jid, word)
+            other.wait_message(word)
+
+    def expect_separated(self):
+        self.trader.wait_sees(self.analyst, None)
+        self.analyst.wait_sees(self.trader, None)
+        expect(self.trader.error_of(self.trader.message(self.analyst.bare, "secret")) == REFUSED)
+
+    def expect_joined(self):
+        self.analyst.wait_sees(self.trader, self.trader.status())
+        self.trader.message(self.analyst.bare, self.mark)
+        self.analyst.wait_message(self.mark)
+
+
+def audit_records(node, user):
+    listed = ctl_json(node, "audit", user.bare).get("records", [])
+    return [record for record in listed if record["method"] == "Wall/Refuse"]
+
+
+def room_archive(person, room):
+    start = len(person.got)
+    answer = person.ask("<query xmlns='urn:xmpp:mam:2'/>", "set", room)
+    expect(answer.get("type") == "result", show(answer))
+    results = (e.find(MAM + "result") for e in person.got[start:])
+    return [r.findtext(f".//{CLIENT}body") for r in results if r is not None]
+
+
+def post(person, room, text):
+    occupant.say(person, room, text)
+    occupant.hear(person, room, text)
+
+
+@case
+def no_stanza_crosses():
+    desk = Desk()
+    trader, analyst = desk.trader, desk.analyst
+    with desk.wall():
+        desk.expect_separated()
+        record = wait_for("an audit record", lambda: audit_records(east(), trader))[0]
+        call = "<jingle xmlns='urn:xmpp:jingle:1' action='session-initiate' sid='secret'/>"
+        trader.send(
+            f"<iq type='set' id='call' to='{analyst.jid}'>{call}</iq>"
+            f"<iq type='get' id='card' to='{analyst.bare}'><vCard xmlns='vcard-temp'/></iq>"
+            f"<presence id='directed' to='{analyst.jid}'><status>secret</status></presence>"
+            f"<presence id='ask' type='subscribe' to='{analyst.bare}'/>"
+            f"<iq type='result' id='secret' to='{analyst.jid}'/>"
+        )
+        chat(trader, analyst.jid, "<body>secret</body>", "headline", "headline")
+        chat(trader, analyst.jid, "<body>secret</body>", "error")
+        chat(trader, analyst.jid, state(), number="typing")
+        for number in ("call", "card", "directed", "ask", "headline", "typing"):
+            expect(trader.error_of(number) == REFUSED, number, trader.error_of(number))
+        desk.clerk.wait_sees(trader, trader.status("secret"))
+        desk.flush(trader, analyst)
+        expect(not analyst.has_text("secret") and not analyst.has_text("composing"))
+        expect(roster(analyst)[trader.bare].get("subscription") == "both")
+        expect(record["summary"] == f"could not reach {analyst.bare} across a wall: message")
+        expect(record["caller"] == trader.bare and "secret" not in str(record), record)
+    analyst.wait_sees(trader, "secret")
+    trader.wait_sees(analyst, "here")
+    desk.expect_joined()
+
+
+@case
+def nothing_shows_who_is_online_behind_a_wall():
+    desk = Desk()
+    with desk.wall():
+        desk.expect_separated()
+        hidden = log_in(east(), desk.trader.name, "hidden")
+        late = log_in(east(), desk.analyst.name, "late")
+        block = f"<block xmlns='urn:xmpp:blocking'><item jid='{hidden.bare}'/></block>"
+        late.ask(block, "set")
+        late.ask(block.replace("block ", "unblock ").replace("/block", "/unblock"), "set")
+        other = Desk()
+        with other.wall():
+            other.expect_separated()
+        expect(Watcher(late).watch(desk.clerk.bare) == desk.clerk.jid)
+        hidden.leave()
+        desk.flush(desk.trader, late)
+        desk.flush(desk.trader, desk.analyst)
+        expect(not late.has_text(f"{hidden.bare}/"), *map(show, late.got))
+        expect(not desk.analyst.has_text(hidden.jid))
+    late.wait_sees(desk.trader, "here")
+
+
+@case
+def watchers_and_searches_follow():
+    desk = Desk()
+    trader, analyst = desk.trader, desk.analyst
+    stranger = desk.hire("stranger", east(), desk.analysts)
+    watcher = Watcher(stranger)
+    expect(watcher.watch(trader.bare) == trader.jid)
+    everybody = {person.bare for person in (trader, analyst, desk.clerk, stranger)}
+    anonymous = functools.partial(web_session(east()).get, uds_url(east(), "users?name=w"))
+    east().ctl("setting", "set", "uds.require_authentication", "false")
+    sip.set_password(east(), analyst.name)
+    with sip.Agent(east(), analyst.name) as phone:
+        dialog = phone.subscribe(trader.name)
+        dialog.until(lambda notify: "<basic>open" in notify.body)
+        with desk.wall():
+            watcher.sees({})
+            dialog.until(lambda notify: "<basic>open" not in notify.body)
+            phone.message(trader.name, "secret", status=403)
+            expect(analyst.poll_pws(trader) == "UNAVAILABLE")
+            expect(analyst.search(desk.mark) == everybody - {trader.bare})
+            expect(analyst.search_uds(desk.mark) == (everybody - {trader.bare}, 3))
+            expect(desk.clerk.search_uds(desk.mark) == (everybody, 4))
+            expect(anonymous().status_code == 401)
+            added = stranger.call_epas("add-contact", trader)
+            expect(FORBIDDEN in added, added)
+            expect("no such user" in stranger.call_epas("lookup-contact", trader))
+        watcher.sees({trader.jid: "available"})
+        dialog.until(lambda notify: "<basic>open" in notify.body)
+        phone.message(trader.name, "open again", status=200)
+        expect(analyst.poll_pws(trader) == "AVAILABLE" and anonymous().status_code == 200)
+    east().reset("uds.require_authentication")
+
+
+@case
+def published_items_stay_on_their_side():
+    desk, service = Desk(), f"pubsub.{DOMAIN}"
+
+    def ask(person, inner, kind="set", to=service):
+        return person.ask(f"<pubsub xmlns='{PUBSUB}'>{inner}</pubsub>", kind, to)
+
+    def publish(person, text, to=service):
+        item = f"<item id='{text}'><note xmlns='urn:test'>{text}</note></item>"
+        answer = ask(person, f"<publish node='{desk.mark}'>{item}</publish>", to=to)
+        expect(answer.get("type") == "result", show(answer))
+
+    items = f"<items node='{desk.mark}'/>"
+    ask(desk.trader, f"<create node='{desk.mark}'/>")
+    for person in (desk.analyst, desk.clerk):
+        ask(person, f"<subscribe node='{desk.mark}' jid='{person.bare}'/>")
+    with desk.wall():
+        publish(desk.trader, "secret")
+        publish(desk.trader, "secret", to=None)
+        desk.clerk.wait("the item", lambda: desk.clerk.has_text("secret"))
+        expect(ask(desk.analyst, items, "get").get("type") == "result")
+        expect(condition(ask(desk.analyst, items, "get", desk.trader.bare)) == REFUSED[0])
+        desk.flush(desk.trader, desk.analyst)
+        expect(not desk.analyst.has_text("secret"))
+    expect("secret" in show(ask(desk.analyst, items, "get")))
+
+
+@case
+def a_room_stays_with_the_side_of_its_owner():
+    desk = Desk()
+    trader, analyst, clerk = desk.trader, desk.analyst, desk.clerk
+    room = occupant.create(trader, "Trader", persistentroom="1")
+    occupant.administrate(trader, room, f"jid='{analyst.bare}' affiliation='admin'")
+    occupant.entered(analyst, room, "Analyst")
+    occupant.entered(clerk, room, "Clerk")
+    post(trader, room, "before")
+    invitation = f"<x xmlns='{occupant.MUC}#user'><invite to='{analyst.bare}'/></x>"
+    with desk.wall() as added:
+        expect(f"{trader.bare} and {analyst.bare}" in added.stdout, added.stdout)
+        expect(f"{room}: stays with the team {desk.traders}, and excludes 1" in added.stdout)
+        expect(307 in occupant.codes(occupant.told(analyst, room, "Analyst", "unavailable")))
+        trader.send(f"<message to='{room}' type='groupchat'><subject>secret</subject></message>")
+        post(trader, room, "secret")
+        occupant.hear(clerk, room, "secret")
+        expect(occupant.enter(analyst, room, "Analyst").error == REFUSED[0])
+        expect(clerk.error_of(chat(clerk, room, invitation, "normal")) == REFUSED)
+        expect(
+            condition(occupant.administrate(analyst, room, "nick='Clerk' role='none'"))
+            == REFUSED[0]
+        )
+        analyst.ask("<query xmlns='http://jabber.org/protocol/disco#info'/>", to=room)
+        analyst.ask("<inbox xmlns='urn:xmpp:inbox:1'/>")
+        expect(room_archive(analyst, room) == ["before"] and not analyst.has_text("secret"))
+        expect(analyst.bare in occupant.listed(trader, room, "affiliation='admin'"))
+        expect("the room belongs to" in east().ctl("wall", "test", analyst.name, room).stdout)
+
+        east().ctl("team", "leave", desk.traders, trader.name)
+        east().ctl("team", "join", desk.analysts, trader.name)
+        occupant.told(clerk, room, "Trader", "unavailable")
+        expect(occupant.enter(analyst, room, "Analyst").error == REFUSED[0])
+    expect(occupant.item(occupant.entered(analyst, room, "Analyst").me)["affiliation"] == "admin")
+    expect("secret" in room_archive(analyst, room))
+
+
+@case
+def a_wall_follows_its_teams():
+    desk = Desk()
+    analyst, renamed = desk.analyst, f"{desk.mark}-research"
+    with desk.wall():
+        east().ctl("team", "link", renamed, desk.analysts)
+        desk.expect_separated()
+        expect(f"{desk.analysts} is now {renamed}" in east().ctl("wall", "list").stdout)
+        expect(findings(east(), "walls") == {})
+        east().ctl("team", "leave", renamed, analyst.name)
+        desk.expect_joined()
+        east().ctl("team", "join", renamed, analyst.name, desk.trader.name)
+        desk.expect_separated()
+        expect(desk.trader.bare in findings(east(), "walls")["walls.both"])
+        expect(occupant.enter(desk.trader, occupant.new_room(), "Both").error == REFUSED[0])
+        east().ctl("team", "remove", renamed, "--yes")
+        desk.expect_joined()
+        expect(desk.analysts in findings(east(), "walls")["walls.team"])
+        east().ctl("deleted", "restore", "team", renamed)
+        desk.expect_separated()
+
+
+@case
+def a_wall_follows_an_identity_provider():
+    desk = Desk()
+    scim, name = Scim.added(east(), desk.mark), f"{desk.mark}hired"
+    hired = scim.add_user(name)
+    group = f"Groups/{scim.add_group(f'{desk.mark}-sales')}"
+
+    def may_reach():
+        return "may reach" in east().ctl("wall", "test", desk.trader.name, name).stdout
+
+    with desk.wall(f"{desk.mark}-sales"):
+        expect(may_reach())
+        scim.patch(group, ("add", "members", members(hired)))
+        expect(desk.trader.error_of(desk.trader.message(f"{name}@{DOMAIN}", "secret")) == REFUSED)
+        scim.patch(group, ("replace", "displayName", f"{desk.mark}-markets"))
+        expect(not may_reach())
+        scim.patch(group, ("remove", "members", members(hired)))
+        expect(may_reach())
+
+
+@case
+def a_team_is_kept_from_other_domains():
+    desk = Desk()
+    east().ctl("setting", "set", f"component.{GATEWAY}", "--password-stdin", stdin=SECRET + "\n")
+    gateway, partner = component(east()), f"partner@{GATEWAY}"
+    trader = desk.trader
+    gateway.send(f"<presence from='{partner}/a' to='{trader.jid}'><status>in</status></presence>")
+    trader.send(f"<presence to='{partner}'/>")
+    gateway.until(trader.jid)
+    trader.wait("the partner", lambda: f"{partner}/a" in trader.sees)
+    for domains in ("other.example, test", "*"):
+        with desk.wall("--domains", domains):
+            trader.wait("the partner's end", lambda: f"{partner}/a" not in trader.sees)
+            expect(trader.error_of(trader.message(partner, "secret")) == REFUSED)
+            gateway.send(
+                f"<message from='{partner}' to='{trader.bare}' type='chat'>"
+                "<body>secret</body></message>"
+            )
+            expect("secret" not in gateway.until("policy-violation").partition("<message")[0])
+            desk.clerk.message(partner, "from the clerk")
+            gateway.until("from the clerk")
+            desk.expect_joined()
+    gateway.socket.close()
+
+
+@case
+def peers_enforce_a_wall_and_keep_a_moved_user_behind_it():
+    desk = Desk(east(), west())
+    room = occupant.create(desk.analyst, "Analyst", persistentroom="1")
+    wait_drained(west())
+    occupant.entered(desk.trader, room, "Trader")
+    with desk.wall():
+        desk.expect_separated()
+        desk.trader.wait("the removal", lambda: f"{room}/Trader" not in desk.trader.sees)
+        expect(occupant.enter(desk.trader, room, "Trader").error == REFUSED[0])
+        expect(desk.trader.search_uds(desk.mark) == ({desk.trader.bare, desk.clerk.bare}, 2))
+        expect(
+            "peer east" in west().ctl("wall", "remove", desk.mark, "--yes", may_fail=True).stderr
+        )
+        east().ctl("user", "move", desk.trader.name, "west")
+        desk.trader = log_in(west(), desk.trader.name)
+        desk.expect_separated()
+    desk.expect_joined()
+
+
+@case
+def check_names_a_peer_of_the_previous_release():
+    programs, old = released_build(PREVIOUS), RelayedServer(name="old", has_old_defaults=True)
+    old.build = programs
+    with contextlib.closing(old), contextlib.closing(RelayedServer(name="new", pki=old.pki)) as new:
+        peer(new.start(), old.start())
+        desk = Desk(new)
+        with desk.wall() as added:
+            expect("does not cover the users of old" in added.stderr, added.stderr)
+            expect(findings(new, "walls")["walls.peers"].endswith(": old"))
+            moved = new.ctl("user", "move", desk.trader.name, "old", may_fail=True)
+            expect("behind a wall" in moved.stderr, moved.stderr)
+
+
+@case
+def a_client_that_resumes_on_another_node_follows():
+    def resumed(former, node):
+        person = Person(node, True)
+        person.login(former.name)
+        person.name, person.bare, person.jid = former.name, former.bare, former.jid
+        person.sees = former.sees
+        expect(person.resume(former.sm_id, former.received).tag == SM + "resumed")
+        person.sm_id = former.sm_id
+        return person
+
+    with contextlib.closing(Cluster(3)) as made:
+        desk = Desk(made.nodes[0])
+        desk.analyst.enable()
+        desk.analyst.status()
+        desk.flush(desk.analyst, desk.analyst)
+        desk.analyst.cut()
+        with desk.wall():
+            desk.trader.wait_sees(desk.analyst, None)
+            desk.analyst = resumed(desk.analyst, made.nodes[1])
+            desk.analyst.wait("the end", lambda: desk.analyst.has_text('type="unavailable"'))
+            text = desk.trader.status()
+            desk.flush(desk.trader, desk.analyst)
+            expect(not desk.analyst.has_text(text))
+            desk.analyst.cut()
+        resumed(desk.analyst, made.nodes[2]).wait_sees(desk.trader, text)
+
+
+@case
+def bad_walls_are_refused_by_name():
+    desk = Desk()
+    for arguments, words in (
+        (["w", desk.traders, desk.traders], f"the team {desk.traders} is on both sides"),
+        (["w", desk.traders, "nobody"], "there is no team nobody"),
+        (["w", desk.traders], "either another team or domains"),
+        (["w w", desk.traders, desk.analysts], "a wall's name"),
+        (["w", desk.traders, "--domains", DOMAIN], f"{DOMAIN} is a domain of this cluster"),
+        (["w", desk.traders, "--domains", "*.a.test"], "*.a.test is not a domain"),
+        (["w", desk.traders, "--domains", ",".join(f"{n}.test" for n in range(33))], "at most 32"),
+    ):
+        done = east().ctl("wall", "add", *arguments, "--yes", may_fail=True)
+        expect(done.returncode and words in done.stderr, arguments, done.stderr)
+    expect(east().ctl("wall", "add", "w", desk.traders, desk.analysts, may_fail=True).returncode)
+    east().ctl("wall", "add", "w", desk.traders, desk.analysts, "--dry-run")
+    expect("there is no wall w" in east().ctl("wall", "remove", "w", "--yes", may_fail=True).stderr)
+
+
+@case
+def the_commands_of_the_manual():
+    desk = Desk()
+
+    def run(heading, values):
+        lines = adapted(commands(PAGE + heading), values)
+        return "".join(
+            east().ctl(*words[1:], *["--yes"] * (words[2] in ("add", "remove"))).stdout
+            for words in (shlex.split(line) for _, line in lines)
+        )
+
+    pair = {"alice": desk.trader.name, "bob": desk.analyst.name}
+    listed = run("Add a wall", {"traders": desk.traders, "analysts": desk.analysts})
+    expect("contacts that the wall separates: 1" in listed and "no-partners" in listed, listed)
+    expect(f"markets: {desk.trader.bare} is in the team {desk.traders}" in run("Find out", pair))
+    run("Remove a wall", {"markets": "markets"})
+    east().ctl("wall", "remove", "no-partners", "--yes")
+    expect("may reach" in run("Find out", pair))
+    desk.analyst.ask(
+        f"<block xmlns='urn:xmpp:blocking'><item jid='{desk.trader.bare}'/></block>", "set"
+    )
+    expect(f"{desk.analyst.bare} has blocked" in run("Find out", pair))
+
+
+@case
+def the_console_shows_the_effect_first():
+    desk = Desk()
+    with browser().open(east()) as page:
+        page.go("walls")
+        page.press("main", "Add")
+        page.fill("dialog", {"Name": desk.mark, "Team": desk.traders, "Other team": desk.analysts})
+        page.press("dialog", "Save")
+        page.see("dialog", "Contacts that the wall separates: 1")
+        inspect(page, "walls-preview")
+        page.press("dialog", "Continue anyway")
+        page.gone("dialog form", "")
+        page.see(row(desk.mark), desk.analysts)
+        desk.expect_separated()
+        page.press("main", "Test a contact")
+        page.fill("dialog", {"Sender": desk.trader.name, "Recipient": desk.analyst.name})
+        page.press("dialog", "Test")
+        page.see("dialog", "may not reach")
+        inspect(page, "walls-test")
+        page.press("dialog", "Close")
+        inspect(page, "walls")
+        act(page, row(desk.mark), "Remove", confirm=desk.mark)
+    desk.expect_joined()
+
+
+if __name__ == "__main__":
+    sys.exit(cases.main(to_close.close))

@@ -1,0 +1,216 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Walls in the state: who is separated, the side of a room, the walls of peers, and the limit.
+ */
+#include "tests/support/roomcase.h"
+
+#include "replication/read/read_wall_room.h"
+#include "tests/support/store_peer.h"
+
+#define DONE STORE__RESULT__OUTCOME__DONE
+#define DAVE "dave@demo.example"
+
+enum { WEST = 7 };
+
+static struct store store, *const s = &store;
+
+static int begin(void **state)
+{
+    (void)state;
+    roomcase_populate(s);
+    (void)store_upgrade(s);
+    (void)store_team(s, "red", STORE_ALICE, false);
+    (void)store_team(s, "blue", STORE_BOB, false);
+    return 0;
+}
+
+static int end(void **state)
+{
+    (void)state;
+    store_close(s);
+    return 0;
+}
+
+/* other: a team, or a domain if it has a dot or a star. */
+static Store__Wall *wall(const char *name, const char *team, const char *other)
+{
+    Store__Wall *w = store_allocate(&s->arena, sizeof(*w));
+
+    store__wall__init(w);
+    w->name = store_text(s, name);
+    w->team = store_text(s, team);
+    w->domains = store_allocate(&s->arena, sizeof(char *));
+    w->n_domains = strpbrk(other, ".*") != NULL;
+    *(w->n_domains ? w->domains : &w->other_team) = store_text(s, other);
+    return w;
+}
+
+static Store__Result add(const char *name, const char *team, const char *other)
+{
+    Store__WallChange c = STORE__WALL_CHANGE__INIT;
+
+    c.added = wall(name, team, other);
+    return store_apply(s, STORE_COMMAND(WALL_CHANGE, wall_change, &c));
+}
+
+static void remove_wall(const char *name)
+{
+    Store__WallChange c = STORE__WALL_CHANGE__INIT;
+
+    c.removed = store_text(s, name);
+    assert_int_equal(store_apply(s, STORE_COMMAND(WALL_CHANGE, wall_change, &c)).outcome, DONE);
+}
+
+static bool separates(const char *one, const char *other)
+{
+    const bool result = read_wall_separates(store_view(s), span_text(one), span_text(other));
+
+    assert_true(read_wall_separates(store_view(s), span_text(other), span_text(one)) == result);
+    return result;
+}
+
+static const char *act(char session, enum roomcase_verb verb, const char *what,
+                       const char *value)
+{
+    const Store__Result result = roomcase_do(
+        s, &(struct roomcase){.session = session, .verb = verb, .what = what, .value = value});
+    return roomcase_answer(s, &result);
+}
+
+static void the_sides_follow_teams_renames_and_merges(void **state)
+{
+    Store__TeamChange merge = STORE__TEAM_CHANGE__INIT;
+    (void)state;
+
+    assert_false(separates(STORE_ALICE, STORE_BOB));
+    assert_int_equal(add("w", "red", "blue").outcome, DONE);
+    assert_true(separates(STORE_ALICE "/desk", STORE_BOB));
+    assert_false(separates(STORE_ALICE, STORE_CAROL));
+    assert_string_equal(
+        store_message(s, (struct store_message){.from = STORE_BOB, .to = STORE_ALICE}).reason,
+        "walled");
+    assert_false(separates(STORE_ALICE, DAVE));
+    (void)store_rename(s, STORE_BOB, DAVE);
+    assert_true(separates(STORE_ALICE, DAVE));
+    assert_false(separates(STORE_ALICE, STORE_BOB));
+    (void)store_team(s, "green", STORE_CAROL, false);
+    for (int i = 0; i < 2; i++) {
+        merge.team = store_text(s, i ? "green" : "blue");
+        merge.merged_into = store_text(s, i ? "teal" : "green");
+        (void)store_apply(s, STORE_COMMAND(TEAM_CHANGE, team_change, &merge));
+        assert_true(separates(STORE_ALICE, DAVE) && separates(STORE_ALICE, STORE_CAROL));
+    }
+    (void)store_team(s, "teal", STORE_CAROL, true);
+    (void)store_team(s, "green", STORE_CAROL, false);
+    assert_false(separates(STORE_ALICE, STORE_CAROL));
+    (void)store_team(s, "teal", STORE_ALICE, false);
+    assert_false(separates(STORE_ALICE "/desk", STORE_ALICE "/phone"));
+    remove_wall("w");
+    assert_false(read_wall_exists(store_view(s)));
+}
+
+static void domains_cover_only_outside_addresses(void **state)
+{
+    static const struct {
+        const char *address;
+        bool is_named, is_outside;
+    } rows[] = {{"a@partner.example/r", true, true}, {"room@muc.partner.example", true, true},
+                {"partner.example", true, true},     {"a@notpartner.example", false, true},
+                {STORE_CAROL, false, false},         {"nobody@demo.example", false, false},
+                {ROOMCASE_TEA, false, false},        {"upload.demo.example", false, false}};
+    (void)state;
+
+    (void)add("named", "red", "partner.example");
+    (void)add("all", "blue", "*");
+    for (size_t i = 0; i < COUNT_OF(rows); i++) {
+        assert_true(separates(STORE_ALICE, rows[i].address) == rows[i].is_named);
+        assert_true(separates(STORE_BOB, rows[i].address) == rows[i].is_outside);
+    }
+}
+
+static void a_room_goes_to_its_owner_before_its_earliest_member(void **state)
+{
+    (void)state;
+    assert_string_equal(act('a', ROOMCASE_SHOW, "Al", ""), "");
+    assert_string_equal(act('a', ROOMCASE_AFFILIATE, STORE_CAROL, "o"), "");
+    assert_string_equal(act('c', ROOMCASE_SHOW, "Ca", ""), "");
+    assert_string_equal(act('c', ROOMCASE_AFFILIATE, STORE_ALICE, "n"), "");
+    assert_string_equal(act('c', ROOMCASE_AFFILIATE, STORE_BOB, "m"), "");
+    s->stamp_us += STORE_SECOND_US;
+    assert_string_equal(act('c', ROOMCASE_AFFILIATE, STORE_ALICE, "m"), "");
+    assert_string_equal(act('b', ROOMCASE_SHOW, "Bo", ""), "");
+    const uint64_t since_us = add("w", "red", "blue").stamp_us;
+    assert_string_equal(roomcase_inside(s), "b=Bo:mp c=Ca:oM");
+    assert_int_equal(
+        read_wall_room_excludes(store_view(s), SPAN(ROOMCASE_TEA), SPAN(STORE_ALICE)),
+        since_us);
+    assert_string_equal(act('b', ROOMCASE_LEAVE, "", ""), "");
+    assert_string_equal(act('c', ROOMCASE_AFFILIATE, STORE_ALICE, "o"), "");
+    assert_string_equal(act('a', ROOMCASE_SHOW, "Al", ""), "walled");
+
+    remove_wall("w");
+    (void)add("again", "red", "blue"); /* it has the same number */
+    assert_string_equal(act('b', ROOMCASE_SHOW, "Bo", ""), "walled");
+    assert_string_equal(act('a', ROOMCASE_SHOW, "Al", ""), "");
+}
+
+static void describe_west(Store__Wall *only)
+{
+    Store__PeerChange c = STORE_PEER_STEP(DESCRIBE, WEST);
+    Store__WallList list = STORE__WALL_LIST__INIT;
+
+    list.walls = &only;
+    list.n_walls = only != NULL;
+    c.cluster = read_peer(store_view(s), WEST, &s->arena)->cluster;
+    c.walls = &list;
+    assert_int_equal(store_peer_apply(s, c).outcome, DONE);
+}
+
+static void the_walls_of_a_peer_share_the_limit(void **state)
+{
+    char name[8];
+    (void)state;
+
+    (void)store_peer_add(s, WEST, "west");
+    for (int i = 0; i < READ_WALL_MAX; i++) {
+        (void)snprintf(name, sizeof(name), "w%d", i);
+        assert_int_equal(add(name, "red", "a.example").outcome, DONE);
+    }
+    assert_string_equal(add("more", "red", "blue").reason, "too-many-walls");
+    Store__Wall *theirs = wall("w1", "red", "blue");
+    describe_west(theirs);
+    assert_int_equal(read_wall_table(store_view(s), &s->arena)->n_cut_peers, 1);
+    const uint64_t digest = read_peer(store_view(s), WEST, &s->arena)->walls_digest;
+    remove_wall("w1");
+    assert_int_not_equal(read_peer(store_view(s), WEST, &s->arena)->walls_digest, digest);
+    describe_west(theirs);
+    assert_true(separates(STORE_ALICE, STORE_BOB));
+    assert_int_equal(read_wall_table(store_view(s), &s->arena)->n_cut_peers, 0);
+    describe_west(NULL);
+    assert_false(separates(STORE_ALICE, STORE_BOB));
+    describe_west(theirs);
+    store_peer_remove(s, WEST);
+    assert_false(separates(STORE_ALICE, STORE_BOB));
+}
+
+static void the_label_of_a_team_never_changes(void **state)
+{
+    struct strbuf label = {0};
+    (void)state;
+
+    read_wall_label(&label, "foobar"); /* FNV's test vector is 85944171f73967e8 */
+    assert_string_equal(label.data, "4171f73967e8");
+    strbuf_done(&label);
+}
+
+#define WALL_TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        WALL_TEST(the_sides_follow_teams_renames_and_merges),
+        WALL_TEST(domains_cover_only_outside_addresses),
+        WALL_TEST(a_room_goes_to_its_owner_before_its_earliest_member),
+        WALL_TEST(the_walls_of_a_peer_share_the_limit),
+        cmocka_unit_test(the_label_of_a_team_never_changes)};
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
