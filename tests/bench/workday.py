@@ -140,7 +140,9 @@ def day(options: argparse.Namespace, results: dict[str, Figures]) -> list[Check]
 def build_walls(node: Any, users: int, group: int) -> None:
     """Each group of contacts is a team, and is separated from a third of 100 other teams."""
     for first in range(0, users, group):
-        node.ctl("team", "join", f"group{first // group}", *names(first + group)[first:])
+        for start in range(first, first + group, 10):  # a command takes few arguments
+            some = names(min(start + 10, first + group))[start:]
+            node.ctl("team", "join", f"group{first // group}", *some)
     for number in range(WALLS):
         node.ctl("team", "join", f"other{number}")
         node.ctl("wall", "add", f"w{number}", f"group{number % 3}", f"other{number}", "--yes")
