@@ -45,7 +45,8 @@ COPY --from=build /out/usr /usr
 COPY deploy/container/node.yaml deploy/container/trial-haproxy.cfg /etc/presenced/
 COPY deploy/container/entrypoint /usr/local/bin/presenced-entrypoint
 COPY deploy/container/trial /usr/local/bin/presenced-trial
-RUN chmod -R u=rwX,go=rX /etc/presenced /usr/local/bin && \
+COPY deploy/trial_host.sh /usr/local/lib/presenced-trial-host.sh
+RUN chmod -R u=rwX,go=rX /etc/presenced /usr/local/bin /usr/local/lib && \
     ! ldd /usr/bin/presenced /usr/bin/presencectl /usr/libexec/presenced/* | grep 'not found'
 
 LABEL org.opencontainers.image.title=presenced

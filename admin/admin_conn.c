@@ -220,11 +220,20 @@ static void conn_closed(int rc, void *arg)
     home->ended(home->arg);
 }
 
+/* GOAWAY tells a gRPC client which of its calls were not processed, so that it may repeat them.
+ */
+static void conn_say_goodbye(struct admin_conn *conn)
+{
+    if (conn->http && !bytestream_is_closing(conn->endpoint.stream))
+        http_conn_shut(conn->http);
+}
+
 static void conn_idle_expired(struct wheel_timer *timer, void *arg)
 {
     struct admin_conn *conn = arg;
     const bool is_busy = conn->http && http_conn_is_busy(conn->http);
     if (!is_busy && !conn->had_request) {
+        conn_say_goodbye(conn);
         bytestream_close(conn->endpoint.stream);
         return;
     }
@@ -364,6 +373,11 @@ void admin_conn_accepted_local(int fd, const struct sockaddr_storage *peer, void
 
 void admin_conn_end_all(struct admin_conn_home *home)
 {
-    LIST_EACH (conn, &home->conns, entry)
-        bytestream_abort(conn->endpoint.stream);
+    LIST_EACH (conn, &home->conns, entry) {
+        conn_say_goodbye(conn);
+        if (conn->http)
+            bytestream_close(conn->endpoint.stream);
+        else
+            bytestream_abort(conn->endpoint.stream);
+    }
 }

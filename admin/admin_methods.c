@@ -48,6 +48,7 @@
 #include "admin/system/time_module.h"
 #include "admin/users/admin_announcement.h"
 #include "admin/users/admin_archive.h"
+#include "admin/users/admin_capture.h"
 #include "admin/users/admin_deletion.h"
 #include "admin/users/admin_device_password.h"
 #include "admin/users/admin_import.h"
@@ -118,6 +119,7 @@ static const struct services_module *const modules[] = {
     &admin_file_module,
     &file_check_module,
     &admin_wall_module,
+    &admin_capture_module,
     &admin_sessions_module,
     &admin_device_password_module,
     &admin_setting_module,

@@ -90,6 +90,12 @@ static double metrics_one(void *arg)
     return 1;
 }
 
+static double metrics_not_before(void *arg)
+{
+    const struct admin_metrics *m = arg;
+    return (double)tls_context_not_before(m->tls);
+}
+
 static double metrics_not_after(void *arg)
 {
     const struct admin_metrics *m = arg;
@@ -187,10 +193,14 @@ struct admin_metrics *admin_metrics_new(struct services_context *services,
         m, metric_counter_fn("process_cpu_seconds_total", "CPU time used.", metrics_cpu, m));
     metrics_add(m, metric_gauge_fn("build_info", "Always 1; the version is a label.",
                                    metrics_one, m, "version", services->version));
-    if (tls)
-        metrics_add(m, metric_gauge_fn("tls_certificate_not_after_seconds",
-                                       "Expiry time of the certificate.", metrics_not_after, m,
-                                       "usage", "admin"));
+    if (!tls)
+        return m;
+    metrics_add(m, metric_gauge_fn("tls_certificate_not_before_seconds",
+                                   "Start of the certificate's validity.", metrics_not_before,
+                                   m, "usage", "admin"));
+    metrics_add(m, metric_gauge_fn("tls_certificate_not_after_seconds",
+                                   "Expiry time of the certificate.", metrics_not_after, m,
+                                   "usage", "admin"));
     return m;
 }
 

@@ -53,7 +53,7 @@ API_TASKS = {
     "Backup and restore": "BackupSchedule ScheduledBackup Backup Restore PartialRestore Deletion",
     "Nodes and settings": "Cluster Node Group GroupDescription Setting Authority Time "
                           "OutboundProxy Branding",
-    "Monitoring": "Health Check Diag Log",
+    "Monitoring": "Health Check Diag Capture Log",
     "Client configuration": "UcService ServiceProfile CentralProfile JabberConfig RemoteAccess",
     "Telephony": "TelephonyCluster PhonePresence Line SipTrunk PresenceGateway Sip IncomingAcl "
                  "TlsContext TlsPeerSubject",

@@ -36,6 +36,7 @@
 #include "admin/cli/core/cli_command.h"
 #include "admin/cli/core/cli_lookup.h"
 #include "admin/cli/core/cli_object.h"
+#include "admin/cli/diagnosis/cli_capture.h"
 #include "admin/cli/diagnosis/cli_check.h"
 #include "admin/cli/diagnosis/cli_diag.h"
 #include "admin/cli/diagnosis/cli_dns.h"
@@ -99,7 +100,7 @@ static struct cli_verb_table verbs_collect(struct arena *arena)
         cli_schedule_verbs,   cli_diag_verbs,          cli_setup_verbs,
         cli_compliance_verbs, cli_clock_verbs,         cli_authority_verbs,
         cli_recommend_verbs,  cli_device_verbs,        cli_file_verbs,
-        cli_wall_verbs};
+        cli_wall_verbs,       cli_capture_verbs};
     const size_t table_count = COUNT_OF(tables);
     size_t max = 0, count = 0;
 

@@ -58,7 +58,7 @@ static int check_dns_edge(struct check_report *c, const char *servers, const cha
     const char *host = edge->host;
     return edge->enabled ? uds_srv_check_run(&(struct uds_srv_check){
                                servers, domain, &host, 1, "the edge proxy",
-                               check_dns_edge_found, c, (uint16_t)edge->https_port})
+                               check_dns_edge_found, c, (uint16_t)edge->https_port, true})
                          : 0;
 }
 
@@ -123,7 +123,7 @@ void check_dns_run(struct check_report *c)
             rc = uds_srv_check_run(&(struct uds_srv_check){
                 servers, domain, uds.hosts, uds.count,
                 uds.is_remote ? "a telephony cluster" : "a node of this cluster",
-                check_dns_uds_found, c, 0});
+                check_dns_uds_found, c, 0, false});
         if (rc >= 0)
             rc = check_dns_edge(c, servers, domain, edge);
         if (needs_xmpp && rc >= 0)

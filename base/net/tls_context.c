@@ -457,6 +457,17 @@ void tls_context_tickets_set(struct tls_context *t,
     (void)pthread_mutex_unlock(&s->lock);
 }
 
+int64_t tls_context_not_before(struct tls_context *t)
+{
+    struct tm start;
+
+    (void)pthread_mutex_lock(&t->lock);
+    const X509 *own = SSL_CTX_get0_certificate(t->current);
+    const bool is_known = own && ASN1_TIME_to_tm(X509_get0_notBefore(own), &start) == 1;
+    (void)pthread_mutex_unlock(&t->lock);
+    return is_known ? timegm(&start) : 0;
+}
+
 int64_t tls_context_not_after(struct tls_context *t)
 {
     (void)pthread_mutex_lock(&t->lock);

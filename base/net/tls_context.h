@@ -72,7 +72,9 @@ void tls_context_tickets_set(struct tls_context *t,
                              const struct tls_context_ticket_key *current,
                              const struct tls_context_ticket_key *previous);
 
-/* Expiry of the current certificate in seconds since 1970; 0 for a client without one. */
+/* The start and the expiry of the current certificate in seconds since 1970; 0 for a client
+ * without one. */
+int64_t tls_context_not_before(struct tls_context *t);
 int64_t tls_context_not_after(struct tls_context *t);
 
 /* Creates an SSL object, which the caller owns. NULL only if out of memory. */

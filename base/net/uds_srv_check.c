@@ -103,6 +103,12 @@ int uds_srv_check_run(const struct uds_srv_check *check)
 
     if (rc < 0 && rc != ERR_NOT_FOUND)
         return rc;
+    if (rc == ERR_NOT_FOUND && check->is_inside) {
+        check->found("the internal DNS has no " UDS_SRV_CHECK_EDGE " record, and needs none; "
+                     "presencectl dns check --edge --server checks the public zone",
+                     NULL, check->arg);
+        return 0;
+    }
     if (!check->edge_port &&
         dns_lookup_service(check->servers, "_cisco_uds._tcp", check->domain, &misspelt) == 0)
         srv_fault(&run, "the name is _cisco-uds, with a hyphen",

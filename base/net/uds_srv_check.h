@@ -25,6 +25,7 @@ struct uds_srv_check {
     void (*found)(const char *text, const char *fix, void *arg);
     void *arg;
     uint16_t edge_port; /* not 0: check the edge proxy's record, which should have this port */
+    bool is_inside;     /* the servers need not know the edge proxy's record */
 };
 
 /* Returns the number of problems; or ERR_TIMEOUT or ERR_INVALID (dns_lookup.h), without calling

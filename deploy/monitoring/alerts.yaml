@@ -120,7 +120,10 @@ groups:
           summary: "{{ $labels.instance }} uses more than 80% of its file descriptors."
           runbook_url: "file:///usr/share/doc/presenced/manual/docs/operate/alerts.md#presencedfiledescriptorslow"
       - alert: PresencedCertificateExpiring
-        expr: presenced_tls_certificate_not_after_seconds - time() < 14 * 86400
+        expr: >-
+          presenced_tls_certificate_not_after_seconds - time() < 14 * 86400
+          unless presenced_tls_certificate_not_after_seconds - time()
+          > (presenced_tls_certificate_not_after_seconds - presenced_tls_certificate_not_before_seconds) / 4
         for: 10m
         labels: {severity: warning}
         annotations:

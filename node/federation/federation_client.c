@@ -39,7 +39,7 @@ struct federation_client {
     enum s2s_step step;
     struct span stream_id;
     const char *authentication;
-    bool is_abandoned, has_negotiated;
+    bool is_abandoned, has_negotiated, is_certificate_refused;
 };
 
 static void s2s_try_next(struct federation_client *c);
@@ -176,6 +176,7 @@ static void s2s_element(struct federation_stream *s, const struct server_stream_
         federation_stream_restart(s);
         s2s_send_header(c, S2S_AWAITS_LAST_FEATURES);
     } else if (c->step == S2S_AWAITS_SASL && e->kind == SERVER_STREAM_SASL_FAILURE) {
+        c->is_certificate_refused = true;
         s2s_send_dialback(c);
     } else if (c->step == S2S_AWAITS_LAST_FEATURES && e->kind == SERVER_STREAM_FEATURES) {
         s2s_become_ready(c);
@@ -202,6 +203,11 @@ static void s2s_note_failure(struct federation_client *c, const char *why)
 
     strbuf_clear(&c->why);
     strbuf_printf(&c->why, "%s port %u: %s", target->address, (unsigned)target->port, why);
+    if (c->is_certificate_refused && c->step != S2S_READY)
+        strbuf_add_text(&c->why,
+                        "; it has refused our certificate, as ejabberd before 25.08 does "
+                        "with one that lacks clientAuth, unless it uses dialback");
+    c->is_certificate_refused = false;
 }
 
 static void s2s_ending(struct federation_stream *s)

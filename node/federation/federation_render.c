@@ -131,6 +131,13 @@ static void export_event(struct export_room *r, Store__FeedRow__Kind kind,
         export_to_occupant(r, muc_render_event(&r->arena, &sight, &feed, r->row), recipient);
 }
 
+static void export_avatar(struct export_room *r, const Store__RoomOccupantRow *recipient)
+{
+    if (read_room_avatar(r->row)[0])
+        export_to_occupant(r, muc_render_avatar(&r->arena, span_text(r->update->room), r->row),
+                           recipient);
+}
+
 static void export_events(struct export_room *r, Store__RoomOccupantRow *recipient)
 {
     const Peering__RoomUpdate *update = r->update;
@@ -144,6 +151,7 @@ static void export_events(struct export_room *r, Store__RoomOccupantRow *recipie
         export_event(r, STORE__FEED_ROW__KIND__ROOM_DESTROYED, event, recipient);
     } else if (update->kind == PEERING__ROOM_UPDATE__KIND__CONFIGURED) {
         export_event(r, STORE__FEED_ROW__KIND__ROOM_CONFIGURED, event, recipient);
+        export_avatar(r, recipient);
     } else if (update->kind == PEERING__ROOM_UPDATE__KIND__AFFILIATED) {
         export_event(r, STORE__FEED_ROW__KIND__ROOM_AFFILIATED, event, recipient);
     } else if (event.occupant) {
@@ -199,11 +207,14 @@ static void export_room_update(const struct statedb_view *view,
     } else if (update->kind == PEERING__ROOM_UPDATE__KIND__OPEN) {
         message = export_subject(&r);
     }
-    for (size_t i = 0; i < update->n_recipients; i++)
+    for (size_t i = 0; i < update->n_recipients; i++) {
         if (message)
             export_to_occupant(&r, message, update->recipients[i]);
         else
             export_events(&r, update->recipients[i]);
+        if (update->kind == PEERING__ROOM_UPDATE__KIND__OPEN)
+            export_avatar(&r, update->recipients[i]);
+    }
     packet_unref(p);
     store__room_row__free_unpacked(row, NULL);
     arena_done(&r.arena);

@@ -71,14 +71,11 @@ static void remote_occupant_enter(const struct federation_input *in)
 {
     Peering__RoomRequest request = PEERING__ROOM_REQUEST__INIT;
     Store__RoomHistory history = STORE__ROOM_HISTORY__INIT;
-    struct muc_presence_join join;
+    const struct muc_presence_join join =
+        muc_presence_parse(&in->stanza, in->arena, monoclock_wall_us());
 
     if (!muc_presence_is_nick(in->to.resource)) {
         federation_input_refuse(in, STANZA_ERROR_JID_MALFORMED);
-        return;
-    }
-    if (muc_presence_parse(&in->stanza, in->arena, monoclock_wall_us(), &join) < 0) {
-        federation_input_refuse(in, STANZA_ERROR_BAD_REQUEST);
         return;
     }
     history.has_messages_max = join.history.stanzas != UINT32_MAX;

@@ -294,8 +294,10 @@ static void outbound_add_addressee(struct outbound_filling *f, const Store__Peer
     f->frame->addressees[f->frame->n_addressees++] = to;
 }
 
-/* The state machine does not know the setting archive.enabled. */
-static void outbound_add_archiving(const struct peering_context *c, Peering__RoomUpdate *update)
+/* Adds the room's avatar, and whether it archives. The state machine does not know the setting
+ * archive.enabled. */
+static void outbound_describe_room(const struct peering_context *c, Peering__RoomUpdate *update,
+                                   struct arena *arena)
 {
     READ_OWNED Store__RoomRow *row = NULL;
 
@@ -303,6 +305,7 @@ static void outbound_add_archiving(const struct peering_context *c, Peering__Roo
         read_room(c->view, span_text(update->room), &row) != 1)
         return;
     Store__RoomRow room = *row;
+    update->avatar_hash = arena_text(arena, span_text(read_room_avatar(row)));
     room.config = update->config ? update->config : row->config;
     update->is_archiving_inverted =
         read_room_archives(&room, !im_worker_settings(c->worker)->has_archive) ==
@@ -322,7 +325,7 @@ static bool outbound_take_durable(struct outbound_filling *f, const Store__PeerO
     for (size_t i = 0; page && i < page->n_entries; i++)
         peer_user_describe(f->outbound->context->view, page->entries[i], f->arena);
     if (f->has_features && item->body_case == PEERING__ITEM__BODY_ROOM_UPDATE)
-        outbound_add_archiving(f->outbound->context, item->room_update);
+        outbound_describe_room(f->outbound->context, item->room_update, f->arena);
     if (!f->is_current && !peering_item_downgrade(item))
         item->body_case = PEERING__ITEM__BODY__NOT_SET; /* the peer skips its position */
     if (row->is_bulk ||

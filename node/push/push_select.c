@@ -8,8 +8,12 @@
 #include "node/im/core/im_commit.h"
 #include "node/im/core/im_worker.h"
 #include "node/im/core/live_session.h"
+#include "node/im/core/packet.h"
 #include "node/im/core/user.h"
+#include "node/im/remote/remote_domain.h"
 #include "node/peering/peering_item.h"
+#include "proto/xml/xml_writer.h"
+#include "proto/xmpp/core/xmpp_ns.h"
 #include "replication/read/read.h"
 #include "replication/read/read_archive_id.h"
 #include "replication/read/read_conversation.h"
@@ -119,7 +123,8 @@ static void select_notify(const struct select_job *job, const Admin__PushDevice 
          select_is_quiet(job, im_bare(span_text(device->name)), notice.kind)))
         return;
     notice.due_ms = im_worker_now_ms(job->worker);
-    if (l && l->has_client && notice.kind != PUSH_CONTENT_CALL && age_ms < delay_ms)
+    if (l && l->has_client && notice.kind != PUSH_CONTENT_CALL &&
+        notice.kind != PUSH_CONTENT_MISSED_CALL && age_ms < delay_ms)
         notice.due_ms += delay_ms - age_ms;
     notice.has_session = l != NULL;
     if (l)
@@ -362,4 +367,37 @@ bool push_select_is_withdrawn(const struct im_worker *w, struct span user, struc
         read_session(view, span_of(notice->session_id, SESSION_ID_SIZE), &session) != 1)
         return false;
     return session->position >= notice->index;
+}
+
+void push_select_report_ringing(struct im_worker *w, const Admin__PushDevice *device,
+                                uint64_t index)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    CLEANUP(strbuf_done) struct strbuf from = {0}, body = {0};
+    const struct span user = im_bare(span_text(device->name));
+    READ_OWNED Store__MessageRow *message = NULL;
+    READ_OWNED Store__RosterRow *contact = NULL;
+
+    if (read_message(im_view(w->im), index, &message) != 1 || message->room)
+        return;
+    const struct span caller = span_text(message->from);
+    const struct xml_node *payload = peering_item_parse(message->body, &arena);
+    const struct xml_node *call = payload ? push_content_signal(payload, "propose") : NULL;
+    if (!call || read_roster_item(im_view(w->im), user, im_bare(caller), &contact) != 1 ||
+        !contact->is_from)
+        return;
+    struct xml_node *ringing = xml_node_new_span(&arena, SPAN("ringing"), call->ns);
+    xml_node_set(&arena, ringing, "id", xml_node_attr(call, "id"));
+    xml_writer_node(&body, ringing, SPAN(XMPP_NS_CLIENT));
+    strbuf_printf(&from, "%.*s%s%s", SPAN_ARG(user), device->resource[0] ? "/" : "",
+                  device->resource);
+    struct packet *p = packet_new(&(struct packet){.kind = PACKET_CHAT,
+                                                   .class = PACKET_TRANSIENT,
+                                                   .is_important = true,
+                                                   .has_no_content = true,
+                                                   .from = strbuf_span(&from),
+                                                   .to = caller,
+                                                   .body = strbuf_span(&body)});
+    remote_domain_answer(w, p);
+    packet_unref(p);
 }

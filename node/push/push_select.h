@@ -40,3 +40,9 @@ void push_select_devices(struct im_worker *w, const Admin__PushSettings *setting
 /* Whether the message has been acknowledged, or the contact request answered. */
 bool push_select_is_withdrawn(const struct im_worker *w, struct span user, struct span sender,
                               const struct push_select_notice *notice);
+
+/* Tells the caller of the proposal at that log index that the device rings (XEP-0353), if the
+ * caller may see the user's presence. Some clients give up before a sleeping device can say so.
+ */
+void push_select_report_ringing(struct im_worker *w, const Admin__PushDevice *device,
+                                uint64_t index);

@@ -114,6 +114,9 @@ static void notify_finish(struct push_target *t, enum push_provider_verdict verd
     const uint64_t index = t->entries[0].notice.index;
 
     metric_add(verdict == PUSH_PROVIDER_SENT ? s->sent : s->failed, 1);
+    if (device && verdict == PUSH_PROVIDER_SENT &&
+        t->entries[0].notice.kind == PUSH_CONTENT_CALL)
+        push_select_report_ringing(s->worker, device, index);
     notify_drop(t, 0);
     t->backoff_ms = 0;
     if (device && verdict == PUSH_PROVIDER_DEAD_TOKEN) {
@@ -176,6 +179,8 @@ static const char *notify_sender(const struct push_service *s, const struct noti
 
 static const char *notify_alert(const struct push_service *s, const struct notify_entry *entry)
 {
+    if (entry->notice.kind == PUSH_CONTENT_MISSED_CALL)
+        return s->settings->missed_call_text;
     return notify_is_call(entry) ? s->settings->call_text : s->settings->alert_text;
 }
 

@@ -15,6 +15,13 @@ static int scram_refused(struct scram *s, const char *why)
     return SASL_CONDITION_MALFORMED_REQUEST;
 }
 
+/* With this condition, a client goes on to its next mechanism. */
+static int scram_unusable(struct scram *s, const char *why)
+{
+    s->why = why;
+    return SASL_CONDITION_INVALID_MECHANISM;
+}
+
 /* Removes the field before the next comma from `rest`. False if there is no comma. */
 static bool scram_take_field(struct span *rest, struct span *ret_field)
 {
@@ -82,7 +89,7 @@ static int scram_check_flag(struct scram *s, struct span flag)
             return scram_refused(s, "Channel binding needs a -PLUS mechanism");
         s->binding = channel_binding_find(s->terms.bindings, span_from(flag, 2));
         if (s->binding == CHANNEL_BINDING_NONE)
-            return scram_refused(s, "This channel binding type was not offered");
+            return scram_unusable(s, "This channel binding type was not offered");
         return 0;
     }
     if (!span_is(flag, "n") && !span_is(flag, "y"))
@@ -90,7 +97,7 @@ static int scram_check_flag(struct scram *s, struct span flag)
     if (s->terms.is_plus)
         return scram_refused(s, "A -PLUS mechanism needs channel binding");
     if (span_is(flag, "y") && s->terms.was_plus_offered)
-        return scram_refused(s, "This server does offer channel binding");
+        return scram_unusable(s, "This server does offer channel binding");
     return 0;
 }
 

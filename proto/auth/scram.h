@@ -7,10 +7,11 @@
  *
  * Pure: verifier, nonce and channel bindings are passed in; the caller looks up users and
  * validates the authzid. All three return 0, or a sasl_condition (> 0) and `why`, a constant
- * sentence for the client. These get malformed-request: `p=` without -PLUS or the reverse, a
- * binding type that was not offered, `y` when -PLUS was offered (a downgrade attack; RFC 5802,
- * 6), extension `m=`, and syntax errors. A mismatched binding or nonce and a wrong proof get
- * not-authorized; only the wrong proof sets is_wrong_proof.
+ * sentence for the client. A binding type that was not offered gets invalid-mechanism, and so
+ * does `y` when -PLUS was offered (a downgrade attack; RFC 5802, 6). These get
+ * malformed-request: `p=` without -PLUS or the reverse, extension `m=`, and syntax errors. A
+ * mismatched binding or nonce and a wrong proof get not-authorized; only the wrong proof sets
+ * is_wrong_proof.
  *
  * Plain data, single-threaded; zero it, begin, and release it with scram_done(), which wipes
  * it. */

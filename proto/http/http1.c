@@ -225,6 +225,8 @@ static void http1_head(struct http_exchange *x, int status, const struct http_ms
     struct http1 *h = http1_of(x);
     struct span length = SPAN_NONE;
     char hsts[HTTP_MSG_HSTS_SIZE];
+    if (h->events.answered)
+        h->events.answered(x, status, h->events.arg);
     h->answer_status = status;
     h->is_chunked = false;
     for (size_t i = 0; i < count; i++) {

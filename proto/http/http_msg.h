@@ -109,6 +109,8 @@ struct http_msg_events {
     void (*cancelled)(struct http_exchange *x, void *arg);
     /* There is output to be fetched; never called from within a receive. */
     void (*wrote)(void *arg);
+    /* May be NULL. HTTP/1: the head of a response is being sent. */
+    void (*answered)(struct http_exchange *x, int status, void *arg);
     void *arg;
     /* Not 0: every response has Strict-Transport-Security (RFC 6797) with this max-age. Only
      * for a connection with TLS. */

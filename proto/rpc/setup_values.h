@@ -127,6 +127,12 @@ static const struct setup_value setup_values_recommended_rows[] = {
      "recommended.room_names",
      "a new room shows nicknames, often user IDs, in place of names",
      .is_for_im = true},
+    /* A room that Dino creates opens and lasts, although Dino does not configure it */
+    {.setting = "rooms.open_unconfigured",
+     "true",
+     "recommended.unconfigured_rooms",
+     "a room that Dino creates stays locked, and ends when its owner leaves",
+     .is_for_im = true},
     /* A room that is created with a [team](../operate/rooms.md#teams) is for members only
      */
     {.setting = "rooms.team_members_only",
@@ -161,6 +167,13 @@ static const struct setup_value setup_values_recommended_rows[] = {
      "5m",
      "recommended.lost_calls",
      "a call that a failed PBX has lost can show for hours"},
+    /* A [softphone](../deploy/sip.md#after-a-node-restarts) is reachable again within two
+     * minutes of its node's restart */
+    {.setting = "sip.connection_expires_max",
+     "90s",
+     "recommended.softphones",
+     "a softphone can be unreachable for an hour after its node restarts",
+     .is_for_im = true},
     /* A drained or impaired node refuses connections, so [clients try their next
      * server](../operate/high-availability.md) */
     {.setting = "failover.refuse_connections",

@@ -105,4 +105,5 @@ enum {
     LEVEL_FILE_CONTROLS = 5, /* files can be removed, private and scanned */
     LEVEL_WALLS = 5,
     LEVEL_HOLDERS = 5, /* a later holder of an address has other occupant IDs */
+    LEVEL_MIRROR_AVATARS = 5,
 };

@@ -159,3 +159,9 @@ struct read_room_entered {
 struct read_room_entered read_room_entered_open(const struct statedb_view *view,
                                                 struct span session_id, int *ret_rc);
 bool read_room_entered_next(struct read_room_entered *it);
+
+/* The hash of the room's first photo, or "". row may be NULL. */
+static inline const char *read_room_avatar(const Store__RoomRow *row)
+{
+    return row && row->n_avatar_hashes > 0 ? row->avatar_hashes[0] : "";
+}

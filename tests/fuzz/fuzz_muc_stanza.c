@@ -14,9 +14,9 @@ enum { NOW_US = 1000000000 };
 
 static void check_presence(struct arena *arena, const struct stanza *s)
 {
-    struct muc_presence_join join;
+    const struct muc_presence_join join = muc_presence_parse(s, arena, NOW_US);
 
-    if (muc_presence_parse(s, arena, NOW_US, &join) == 0 && !join.is_joining)
+    if (!join.is_joining)
         assert(span_is_none(join.password) && join.history.since_us == 0);
     (void)muc_presence_strip(s->node);
     assert(muc_presence_strip(s->node) == 0);

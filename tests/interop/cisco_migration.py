@@ -10,6 +10,7 @@ import json
 import pathlib
 import re
 import sys
+import tarfile
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 from slixmpp import JID
@@ -19,6 +20,7 @@ import archive_query
 import cases
 import cisco_database as cisco
 import client_view as view
+import manual
 import occupant
 from cases import case, expect, wait_for
 from people import bare
@@ -472,6 +474,50 @@ def a_dump_larger_than_the_sort_buffer_arrives_in_order():
     found = view.archive(wire, start="2020-01-02T00:00:00Z", end="2020-01-02T00:00:02Z")
     expect([text for _, _, text in found] == ["86400", "86401", "86402"], found)
     wire.leave()
+
+
+@case
+def the_commands_of_the_manual():
+    def run(heading, *steps, **values):
+        place = f"deploy/migration.md#{heading}"
+        lines = [line for step in steps or [None] for line in manual.commands(place, step)]
+        psql = " ".join(map(str, database.command()))
+        lines = manual.adapted(lines, values) if values else lines
+        manual.run(node, lines, prelude=f'psql() {{ {psql} "${{@:2}}"; }}')
+
+    def load(table, rows):
+        database.sql(f"COPY {table} FROM STDIN;\n{''.join(map(cisco.copy_text, rows))}\\.\n")
+
+    def is_waiting():
+        return "not moved" in node.ctl("user", "show", "bob").stdout.lower()
+
+    with (
+        contextlib.closing(Server()) as node,
+        contextlib.closing(PostgreSQL(server().pki)) as database,
+    ):
+        node.start().add_users("alice", "bob")
+        database.sql(cisco.SCHEMA)
+        for table, rows in ROWS.items():
+            load(table, rows)
+        (node.folder / "contacts.csv").write_text(f"alice,{DOMAIN},bob,{DOMAIN},Bob,Team,3\n")
+        (node.folder / "enduser.csv").write_text(
+            "USER ID,ENABLE USER FOR UNIFIED CM IM AND PRESENCE,HOME CLUSTER\n"
+            + "".join(f"{name},t,t\n" for name in ("alice", "bob", "carol", "dave", "erin"))
+        )
+        with tarfile.open(node.folder / "export.tar", "w") as export:
+            export.add(node.folder / "enduser.csv", "enduser.csv")
+        run("Load ahead", 3, 4)
+        expect(is_waiting())
+        run("Switch a domain", 1, **{"example.com": DOMAIN})
+        expect(not is_waiting())
+        now = f"{datetime.datetime.now(datetime.UTC) - datetime.timedelta(seconds=5):%F %T}"
+        load("jm", [cisco.chat_row(now, (f"{BOB}/jabber", ALICE), "just before the switch", "m10")])
+        run("Switch a domain", 2, **{"2027-03-01": "2020-03-02"})
+        wire = signed_in(node, "alice")
+        texts = [text for _, _, text in view.archive(wire)]
+        expect(LONG in texts and texts[-1] == "just before the switch", texts)
+        run("The way back", **{"example.com": DOMAIN})
+        expect(is_waiting())
 
 
 if __name__ == "__main__":

@@ -1,18 +1,21 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
 """Users move from a real ejabberd and a real Prosody: clients see the same before and after."""
+import shutil
 import sys
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 import cases
 import client_view as view
+import manual
 from cases import case, expect
 from other_servers import Ejabberd, Prosody
 from people import bare, sync
 from server import Server
 from wire import show, signed_in
 
+PAGE = "deploy/migration.md#"
 NAMES = ("ann", "ben", "cat")
 PUBSUB = "http://jabber.org/protocol/pubsub"
 
@@ -64,13 +67,21 @@ def migrate(source, before, look):
     folder = source.export()
     target = Server().start()
     try:
-        for options in (["--dry-run"], [], ["--merge"]):
-            done = target.ctl("user", "import", folder, *options)
-            expect("3 users" in done.stdout and " 0 refused" in done.stdout, done)
+        shutil.copytree(folder, target.folder / "export")
+        dry_run, real, check = manual.blocks(PAGE + "From another XMPP server")[0]
+        for line in (dry_run, real):
+            printed = manual.run(target, [line])
+            expect("3 users" in printed and " 0 refused" in printed, printed)
+        manual.run(target, manual.commands(PAGE + "Users with only SCRAM-SHA-1") + [check])
+        done = target.ctl("user", "import", folder, "--merge")
         expect(" 0 items imported" in done.stdout, done.stdout)
         after = look(target)
         for key, value in before.items():
             expect(after[key] == value, key, "was", value, "and is", after[key])
+        values = {"alice": "ann", "ops@conference.example.com": "ben"}
+        manual.run(target, manual.adapted(manual.commands(PAGE + "To another server"), values))
+        for name, text in (("export.xml", "ann"), ("contacts.csv", "ben"), ("archives.xml", "ann")):
+            expect(text in (target.folder / name).read_text(), name)
     except BaseException:
         target.close()
         raise

@@ -193,6 +193,8 @@ tests:
     input_series:
       - {series: 'presenced_tls_certificate_not_after_seconds{job="presenced",instance="a"}', values: 1300000x90}
       - {series: 'presenced_tls_certificate_not_after_seconds{job="presenced",instance="b"}', values: 1100000x90}
+      - {series: 'presenced_tls_certificate_not_after_seconds{job="presenced",instance="six-days"}', values: 518400x90}
+      - {series: 'presenced_tls_certificate_not_before_seconds{job="presenced",instance="six-days"}', values: 0x90}
     alert_rule_test:
       - {alertname: PresencedCertificateExpiring, eval_time: 0m}
       - alertname: PresencedCertificateExpiring

@@ -12,6 +12,7 @@ import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
+import manual
 from cases import case, expect
 from kamailio import proxy_to
 from occupations import CALL, MEETING, Occupations
@@ -202,6 +203,21 @@ def linphone_shows_a_call_and_a_meeting():
         for text in occupations.each(other):
             client.expect(shown[text], functools.partial(client.sees, shown[text]))
     wire.leave()
+
+
+@case
+def baresip_with_the_manuals_settings_is_reached_after_a_restart():
+    """Its default is to register for an hour, and it does not notice a lost connection."""
+    with contextlib.closing(Server()) as own:
+        own.start().add_users("alice", "bob")
+        manual.run(own, manual.commands("deploy/sip.md#Connect a client"), "s3cret")
+        with contextlib.closing(
+            Baresip("alice", "bob", own.address, "tcp", password="s3cret")
+        ) as client:
+            client.go_online()
+            own.kill()
+            signed_in(own.start(), "bob").message(f"alice@{DOMAIN}", "after the restart")
+            cases.wait_for("the message", lambda: client.has_message("after the restart"), 120)
 
 
 def isolate():

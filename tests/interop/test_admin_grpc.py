@@ -6,6 +6,7 @@ PRESENCED_ADMIN_SOCKET=PATH talks to a node that runs already (its cluster is in
 if need be); otherwise the test starts one of its own. PRESENCED_ADMIN_ADDRESS=HOST:PORT
 with PRESENCECTL_CA, _CERT and _KEY names its TLS listener.
 """
+import contextlib
 import http.client
 import os
 import pathlib
@@ -274,6 +275,20 @@ def strangers_bytes_on_the_socket():
             while peer.recv(4096):
                 pass
     expect(local()("ClusterService.GetStatus").is_initialised, "the server is gone")
+
+
+@case
+def a_stopping_node_sends_goaway():
+    with contextlib.closing(Server()) as node, socket.socket(socket.AF_UNIX) as line:
+        line.connect(f"{node.start().folder}/run/admin.sock")
+        line.sendall(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + bytes([0, 0, 0, 4, 0, 0, 0, 0, 0]))
+        received, types = line.recv(4096), []
+        node.stop()
+        received += line.makefile("rb").read()
+    while received:
+        types.append(received[3])
+        received = received[9 + int.from_bytes(received[:3]) :]
+    expect(types[-1] == 7, "the frame types:", types)  # RFC 9113, 6.8
 
 
 def done():

@@ -82,6 +82,7 @@ VALUES = {
 CHOSEN = {
     "DevicePassword_Revoke": ["id"],
     "Deletion_Erase": ["kind", "name"],
+    "Capture_Start": ["user"],
     "Announcement_Send": ["text"],
     "Archive_Keep": ["users"],
     "Bulk_ConvertAddresses": ["toDomain", "dryRun"],

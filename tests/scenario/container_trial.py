@@ -19,6 +19,7 @@ from collections.abc import Iterator
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import built_package
 import cases
+import jabber
 import web_client as chat
 from browser import Browser
 from cases import case, expect, wait_for
@@ -64,8 +65,11 @@ class Trial:
         return re.search(r"have the password (\w+)", self.log.read_text())[1]
 
     @contextlib.contextmanager
-    def up(self, **variables: str) -> Iterator[None]:
+    def up(self, file: str = "compose.yaml", **variables: str) -> Iterator[None]:
         engine, begun = self.engine, time.monotonic()
+        name, last = ("presenced-balancer", "Delete all")
+        if file != "compose.yaml":
+            name, last = ("presenced-host", "come next")
 
         def has_printed(text: str) -> bool:
             expect(process.poll() is None, "it ended")
@@ -73,7 +77,7 @@ class Trial:
 
         try:
             with engine.online(), self.log.open("w") as log:
-                command = [*engine.place, *engine.compose.split(), "up"]
+                command = [*engine.place, *engine.compose.split(), "-f", file, "up"]
                 process = subprocess.Popen(
                     command,
                     cwd=self.clone,
@@ -82,15 +86,15 @@ class Trial:
                     stdout=log,
                     stderr=log,
                 )
-                wait_for("the image", lambda: has_printed("presenced-balancer"), COMMAND_LIMIT_S)
-            wait_for("the instructions", lambda: has_printed("Delete all"), LIMIT_S)
+                wait_for("the image", lambda: has_printed(name), COMMAND_LIMIT_S)
+            wait_for("the instructions", lambda: has_printed(last), LIMIT_S)
             print(f"# {engine.compose} up: ready after {time.monotonic() - begun:.0f} s")
             yield
         except BaseException:
             print("#", self.log.read_text()[-5000:].replace("\n", "\n# "))
             raise
         finally:
-            self.shell(f"{engine.compose} down")
+            self.shell(f"{engine.compose} -f {file} down")
         process.wait(LIMIT_S)
 
 
@@ -163,6 +167,23 @@ def check_other_base(trial: Trial) -> None:
     expect("not Ubuntu 24.04" in output and "to install" not in output, output)
 
 
+def check_reachable(trial: Trial) -> None:
+    engine, name = trial.engine, "trial.example.com"
+    command = commands("start/jabber.md#Start the trial")[1][1]
+    file = "deploy/container/compose-host.yaml"
+    expect(command == f"PRESENCED_HOST={name} docker compose -f {file} up", command)
+    with trial.up(file, PRESENCED_HOST=name):
+        trial.shell(trial.printed("trusted root:"))
+        (trial.clone / "ca.crt").rename(engine.folder / "ca.pem")
+        trial.shell(trial.printed("Before"))
+        node = Container(engine, "presenced-host", engine.folder)
+        jabber.log_in(node, name, "bob", trial.printed(f"bob@{name}")).leave()
+        expect(jabber.problems(node.json("capture", "stop")) == jabber.UNKNOWN)
+        ports = engine("port", node.name).stdout
+        expect("8443/tcp -> 0.0.0.0:8443" in ports, ports)
+    trial.shell(f"{engine.compose} -f {file} down --volumes")
+
+
 def check_trial(trial: Trial) -> None:
     expect(f"{trial.engine.compose} up" in (ROOT / "README.md").read_text())
     with trial.up(), contextlib.closing(Browser(trial.engine.place)) as browser:
@@ -172,6 +193,7 @@ def check_trial(trial: Trial) -> None:
         with contextlib.closing(Browser(trial.engine.place)) as browser:
             check_second_run(trial, browser)
     check_taken_port(trial)
+    check_reachable(trial)
     check_other_base(trial)
 
 

@@ -255,6 +255,8 @@ def uds_follows_changes():
     add_user(s.spoke2, "Ivy Ö", "--directory-uri", "ivy@uri.example")
     wait_home(s.spoke1, s.spoke2, username="ivy ö")
     wait_home(s.spoke1, s.spoke2, email="ivy@uri.example")
+    s.spoke2.ctl("enduser", "update", "Ivy Ö", "--user-principal-name", "e17@corp.example")
+    wait_home(s.hub1, s.spoke2, useridentifier="E17@corp.example")
     add_user(s.hub1, "Ivy Ö")
     s.spoke2.ctl("enduser", "update", "Ivy Ö", "--home-cluster=false")
     wait_home(s.spoke2, s.hub1, username="ivy ö")

@@ -3,7 +3,6 @@
 """Push notifications through APNs, FCM and an XEP-0357 service, also across a node kill."""
 
 import contextlib
-import functools
 import hashlib
 import itertools
 import pathlib
@@ -12,110 +11,36 @@ import uuid
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
+import manual
 from cases import case, expect, wait_for
 from jwcrypto import jwk
-from occupant import MUC, administrate, create, entered, form, hear, say, told
+from occupant import MUC, administrate, create, entered, hear, say, told
 from peers import peer
 from people import chat, condition
 from provisioning import ctl_json, findings
-from push_providers import FCM_PER_MINUTE, KEY_ID, TEAM, TOPIC, Providers, fcm_error
-from server import DOMAIN, PASSWORD, Cluster, Server, old_default
+from push_providers import FCM_PER_MINUTE, KEY_ID, TEAM, TOPIC, fcm_error
+from push_site import (
+    CALL,
+    ERRORS,
+    LIMIT_S,
+    PUSH,
+    RETRIED,
+    SECRET,
+    SERVICE,
+    Phone,
+    add_app,
+    apns_options,
+    close,
+    clusters,
+    enable,
+    ids,
+    provider_options,
+    world,
+    write,
+)
+from server import DOMAIN, PASSWORD, Server, old_default
 from sip_site import metric
 from wire import Wire, show, signed_in
-
-PUSH, SERVICE, LIMIT_S = "urn:xmpp:push:0", f"push.{DOMAIN}", 60
-ERRORS = "urn:ietf:params:xml:ns:xmpp-stanzas"
-COMPONENTS = "listeners:\n  component:\n    address: {}\n"
-CALL = "<propose xmlns='urn:xmpp:jingle-message:0' id='1'/><store xmlns='urn:xmpp:hints'/>"
-RETRIED = 'push_notifications_total{outcome="retried"}'
-SECRET = "a secret of the service"
-clusters = []
-
-
-def add_app(node, name, key, *options, may_fail=False):
-    (node.folder / "key").write_text(key)
-    arguments = ("push-app", "add", name, "--key-file", node.folder / "key", *options)
-    return node.ctl(*arguments, may_fail=may_fail)
-
-
-def apns_options(node, providers, team=TEAM, key_id=KEY_ID):
-    ids = ("--key-id", key_id, "--team-id", team, "--topic", TOPIC)
-    return "--type", "apns", *ids, *provider_options(node, providers)
-
-
-def provider_options(node, providers):
-    return "--url", providers.url, "--ca-certificate", node.pki / "ca.pem"
-
-
-@functools.cache
-def world():
-    cluster = Cluster(0)
-    clusters.append(cluster)
-    node = cluster.fresh()
-    node.write_config(COMPONENTS.format(node.address))
-    providers = Providers(node.start().pki)
-    node.add_users("sender")
-    node.ctl("setting", "set", "inbox.unreached_after", "1s")
-    node.ctl("setting", "set", f"component.{SERVICE}", "--password-stdin", stdin=SECRET)
-    add_app(node, "ios", providers.apns_key_file(), *apns_options(node, providers))
-    fcm = ("--type", "fcm", *provider_options(node, providers))
-    add_app(node, "android", providers.fcm_key_file(), *fcm)
-    return node, providers
-
-
-def close():
-    for cluster in clusters:
-        cluster.close()
-
-
-def enable(wire, token, service=DOMAIN, **fields):
-    options = form({"FORM_TYPE": "http://jabber.org/protocol/pubsub#publish-options", **fields})
-    request = f"<enable xmlns='{PUSH}' jid='{service}' node='{token}'>{options}</enable>"
-    return condition(wire.ask(request, "set"))
-
-
-class Phone:
-    """A new user's registered client."""
-
-    def __init__(self, node=None, service=DOMAIN, **fields):
-        self.node = node or world()[0]
-        self.name, self.token = f"u{uuid.uuid4().hex[:8]}", uuid.uuid4().hex * 2
-        self.bare = f"{self.name}@{DOMAIN}"
-        self.node.insist("push", "update", "--enabled", "true")
-        self.node.ctl(
-            "user", "add", self.name, "--password-stdin", stdin=PASSWORD.format(self.name)
-        )
-        self.wire = signed_in(self.node, self.name, "phone")
-        self.wire.enable()
-        expect(enable(self.wire, self.token, service, **fields) == "iq result")
-
-    def devices(self):
-        return ctl_json(self.node, "push", "devices", self.name).get("devices", [])
-
-    def pushes(self, count):
-        """Waits for so many notifications, and returns all."""
-        accepted = world()[1].accepted
-        expect(not world()[1].violations, world()[1].violations)
-        wait_for(f"{count} pushes", lambda: len(accepted.get(self.token, [])) >= count, LIMIT_S)
-        return accepted[self.token]
-
-    def types(self, count):
-        return [push["type"] for push in self.pushes(count)]
-
-    def acknowledge(self):
-        """Confirms all that has arrived."""
-        self.wire.send(f"<a xmlns='urn:xmpp:sm:3' h='{self.wire.received}'/>")
-        self.wire.ask("<ping xmlns='urn:xmpp:ping'/>")
-
-
-def write(phone, text="secret words"):
-    signed_in(phone.node, "sender").message(phone.bare, text)
-
-
-def ids(phone):
-    """The stanza IDs of the messages with a body in the user's archive."""
-    rows = signed_in(phone.node, phone.name, "archive", has_presence=False).archive()
-    return [number for number, message in rows if "body" in show(message)]
 
 
 @case
@@ -187,11 +112,55 @@ def calls_invitations_and_requests_wake_a_device():
     sender.send(
         f"<message to='{room}'><x xmlns='{MUC}#user'><invite to='{phone.bare}'/></x></message>"
     )
-    phone.pushes(3)
+    phone.pushes(4)
     chat(sender, phone.bare, "<openpgp xmlns='urn:xmpp:openpgp:0'>AA==</openpgp>")
     sender.send(f"<presence type='subscribe' to='{phone.bare}'/>")
-    types = phone.types(5)
-    expect(types == ["call", "invitation", "invitation", "message", "request"], types)
+    types = phone.types(6)
+    expect(types == ["call", "missed-call", *["invitation"] * 2, "message", "request"], types)
+
+
+@case
+def a_contact_hears_a_sleeping_phone_ring_and_the_phone_hears_of_the_end():
+    phone, ringing = Phone(app="ios"), "{urn:xmpp:jingle-message:0}ringing"
+    phone.node.add_users(f"{phone.name}friend")
+    phone.node.ctl("user", "link", phone.name, f"{phone.name}friend")
+    phone.token = phone.token[::-1]  # the first one may have been notified of the request
+    phone.node.ctl("push", "forget", phone.name)
+    expect(enable(phone.wire, phone.token, app="ios") == "iq result")
+    phone.wire.cut()
+    stranger, friend = (signed_in(phone.node, one) for one in ("sender", f"{phone.name}friend"))
+    chat(stranger, phone.bare, CALL)
+    phone.pushes(1)
+    chat(friend, phone.bare, CALL)
+    heard = friend.until(lambda e: e.find(ringing) is not None)
+    expect(heard.get("from") == f"{phone.bare}/phone" and heard.find(ringing).get("id") == "1")
+    friend.message(stranger.jid, "the end")
+    first = stranger.until(lambda e: e.find(ringing) is not None or "the end" in show(e))
+    expect(first.find(ringing) is None, "a stranger learns of the phone")
+    chat(friend, phone.bare, CALL.replace("propose", "retract"))
+    expect(phone.pushes(3)[2]["aps"]["alert"] == {"body": "Missed call"}, phone.pushes(3))
+
+
+@case
+def the_commands_of_the_manual():
+    providers = world()[1]
+    with contextlib.closing(Server(name="manual", pki=world()[0].pki)) as node:
+        node.start().add_users("sender")
+        (node.folder / "AuthKey_KEYID.p8").write_text(providers.apns_key_file())
+        (node.folder / "service-account.json").write_text(providers.fcm_key_file())
+        manual.run(node, manual.commands("deploy/push.md#Push notifications"))
+        manual.run(node, manual.commands("deploy/push.md#The web client"))
+        local = " ".join(map(str, provider_options(node, providers)))
+        values = {"--key-id KEYID": f"--key-id {KEY_ID}", "TEAMID": TEAM, "com.example.chat": TOPIC,
+                  "--key-file": f"{local} --key-file"}  # fmt: skip
+        manual.run(node, manual.adapted(manual.commands("deploy/push.md#Your own app"), values))
+        expect("webpush" in node.ctl("push-app", "list").stdout.lower())
+        for app in ("ios", "android"):
+            phone = Phone(node, app=app)
+            phone.wire.leave()
+            write(phone)
+            expect(phone.types(1) == ["message"])
+        expect(not findings(node, "push"), findings(node, "push"))
 
 
 @case

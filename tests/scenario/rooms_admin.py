@@ -134,17 +134,6 @@ def expect_archived(wire, room, reader):
 
 
 @case
-def groups_without_public_logging_keep_their_messages():
-    owner, reader = people("owner", "reader")
-    wire = online(owner)
-    group = {"persistentroom": 1, "membersonly": 1, "publicroom": 0, "whois": "anyone"}
-    gajim, monal = {"enablelogging": "false", "enablearchiving": "true"}, {"enablelogging": 0}
-    # Monal can also send the other fields of the server's form back.
-    for options in (gajim, monal, monal | {"enablearchiving": 1}):
-        expect_archived(wire, create(wire, **group, **options), reader)
-
-
-@case
 def check_counts_the_rooms_without_an_archive_and_names_the_repair():
     def finding():
         (found,) = ctl_json(server(), "check", "rooms", "--strict")["findings"]

@@ -16,16 +16,21 @@ from server import DOMAIN
 NOBODY = 65534
 PROGRAMS = ("Xvfb", "xdotool", "import", "dnsmasq", "dbus-daemon", "unshare")
 SIZE = (960, 600)
-# In the namespace: $1 folder with the files, $2 who to be, then the command.
+# In the namespace: $1 folder with the files, $2 who to be, $3 another system or "", the command.
 INSIDE = """for file in resolv.conf ssl/certs/ca-certificates.crt; do
-    mount --bind "$1/${file##*/}" "/etc/$file" || exit
+    mount --bind "$1/${file##*/}" "$3/etc/$file" || exit
 done
-exec setpriv --reuid "$2" --regid "$2" --clear-groups "${@:3}" """
+for folder in ${3:+/tmp /dev /proc}; do
+    mount --rbind $folder "$3$folder" || exit
+done
+exec ${3:+chroot "$3"} setpriv --reuid "$2" --regid "$2" --clear-groups "${@:4}" """
 
 
 class Desk:
-    def __init__(self, server=None):
-        """Without a server, it uses the machine's own DNS server and authorities."""
+    def __init__(self, server=None, root=""):
+        """Without a server, it uses the machine's own DNS server and authorities.
+        root: the folder of another Debian system, which has the programs."""
+        self.root = root
         missing = [p for p in PROGRAMS if not shutil.which(p)]
         if missing or os.geteuid():
             raise Skip(f"as root, install {' '.join(missing) or 'nothing more'}: "
@@ -84,8 +89,8 @@ class Desk:
         """Starts a program as somebody at the desk."""
         home = self.home(name)
         return self.spawn(
-            "unshare", "--mount", "bash", "-c", INSIDE, "desk", self.folder, NOBODY, *command,
-            cwd=home, env={
+            "unshare", "--mount", "bash", "-c", INSIDE, "desk", self.folder, NOBODY, self.root,
+            *command, cwd=home, env={
                 "PATH": os.environ["PATH"], "HOME": str(home), "XDG_RUNTIME_DIR": str(home),
                 "LANG": "C.UTF-8", "DISPLAY": self.screen, "GSK_RENDERER": "cairo",
                 "NO_AT_BRIDGE": "1", "DBUS_SESSION_BUS_ADDRESS": f"unix:path={home}/bus"})

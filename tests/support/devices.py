@@ -72,16 +72,22 @@ def plain(user, password):
 
 
 def scram(node, user, password, digest="sha256"):
+    wire = tokens.opened(node)
+    result = scram_on(wire, user, password, digest)
+    wire.cut()
+    return result
+
+
+def scram_on(wire, user, password, digest="sha256"):
     """Returns whether the login succeeds (RFC 5802, 3), and the salt with its iteration count."""
     def exchange(element, text, attributes=""):
         wire.send(f"<{element} xmlns='{SASL[1:-1]}' {attributes}>"
                   f"{base64.b64encode(text.encode()).decode()}</{element}>")
         return wire.next(60)
 
-    wire, first = tokens.opened(node), f"n={user},r=abcdefgh"
+    first = f"n={user},r=abcdefgh"
     answer = exchange("auth", "n,," + first, f"mechanism='SCRAM-SHA-{digest[3:]}'")
     if answer.tag != SASL + "challenge":
-        wire.cut()
         return False, None
     challenge = base64.b64decode(answer.text).decode()
     given = dict(part.split("=", 1) for part in challenge.split(","))
@@ -92,7 +98,6 @@ def scram(node, user, password, digest="sha256"):
     signature = hmac.digest(hashlib.new(digest, key).digest(), message, digest)
     proof = base64.b64encode(bytes(a ^ b for a, b in zip(key, signature, strict=True))).decode()
     answer = exchange("response", f"{final},p={proof}")
-    wire.cut()
     if answer.tag == SASL + "success":
         verifier = hmac.digest(hmac.digest(salted, b"Server Key", digest), message, digest)
         expect(base64.b64decode(answer.text) == b"v=" + base64.b64encode(verifier), "the server's")

@@ -2,6 +2,7 @@
 """Reads the commands that the manual prints, so that a test can run them."""
 
 import re
+import subprocess
 import textwrap
 
 from cases import expect
@@ -51,3 +52,13 @@ def adapted(lines, values):
     result = [tuple(re.sub(pattern, replacement, text) for text in line) for line in lines]
     expect(not unused, unused, "is not in", lines)
     return result
+
+
+def run(node, lines, stdin="", prelude=""):
+    """Runs the commands in one shell, in the node's folder. Returns their output."""
+    program = f'"{node.build}/presencectl" --socket "{node.folder}/run/admin.sock"'
+    script = "\n".join([f'presencectl() {{ {program} "$@"; }}', prelude, *(c for _, c in lines)])
+    done = subprocess.run(["bash", "-ec", script], cwd=node.folder, input=stdin, text=True,
+                          capture_output=True, timeout=300, check=False)
+    expect(done.returncode == 0, script, done.returncode, done.stdout, done.stderr)
+    return done.stdout

@@ -72,7 +72,7 @@ class Baresip(Client):
         )
         (self.folder / "accounts").write_text(
             f'<sip:{user}@{self.domain}>;auth_pass={self.password};outbound="{outbound}";'
-            "regint=600;pubint=600\n"
+            "pubint=600\n"
         )
         (self.folder / "contacts").write_text(f"<{self.contact}>;presence=p2p\n")
         return ["baresip", "-4", "-f", self.folder]

@@ -491,7 +491,8 @@ static void interrupts_release(const struct sigaction *before)
         (void)sigaction(interrupts[i], &before[i], NULL);
 }
 
-static bool read_hidden(FILE *terminal, const char *prompt, char *text)
+static bool read_hidden(FILE *terminal, FILE *output, const char *prompt, char *text,
+                        size_t size)
 {
     struct termios shown, hidden;
     if (tcgetattr(fileno(terminal), &shown) != 0)
@@ -502,23 +503,30 @@ static bool read_hidden(FILE *terminal, const char *prompt, char *text)
     hidden.c_lflag &= ~(tcflag_t)ECHO;
     /* This discards pending input, so it must precede the prompt. */
     (void)tcsetattr(fileno(terminal), TCSAFLUSH, &hidden);
-    (void)fputs(prompt, terminal);
-    (void)fflush(terminal);
-    const bool is_read = read_line(terminal, text, CLI_PASSWORD_SIZE);
+    (void)fputs(prompt, output);
+    (void)fflush(output);
+    const bool is_read = read_line(terminal, text, size);
     const int interrupt = is_read || errno != EINTR ? 0 : SIGINT;
     (void)tcsetattr(fileno(terminal), TCSAFLUSH, &shown);
-    (void)fputc('\n', terminal);
+    (void)fputc('\n', output);
     interrupts_release(before);
     if (interrupt)
         (void)raise(interrupt);
     return is_read;
 }
 
+bool cli_command_read_secret(char *ret_text, size_t size)
+{
+    return isatty(STDIN_FILENO)
+               ? read_hidden(stdin, stderr, "Secret (not shown): ", ret_text, size)
+               : read_line(stdin, ret_text, size);
+}
+
 static int read_password(const struct cli_command *command, const char *user, bool is_new,
                          char *ret_text)
 {
     if (command->is_password_stdin) {
-        if (read_line(stdin, ret_text, CLI_PASSWORD_SIZE) && ret_text[0])
+        if (cli_command_read_secret(ret_text, CLI_PASSWORD_SIZE) && ret_text[0])
             return 0;
         cli_output_error(NULL, "no password on standard input");
         return CLI_EXIT_USAGE;
@@ -530,8 +538,10 @@ static int read_password(const struct cli_command *command, const char *user, bo
     }
     char prompt[300], again[CLI_PASSWORD_SIZE] = "";
     (void)snprintf(prompt, sizeof(prompt), "Password for %.200s: ", user);
-    const bool is_read = read_hidden(terminal, prompt, ret_text) &&
-                         (!is_new || read_hidden(terminal, "Repeat the password: ", again));
+    const bool is_read =
+        read_hidden(terminal, terminal, prompt, ret_text, CLI_PASSWORD_SIZE) &&
+        (!is_new ||
+         read_hidden(terminal, terminal, "Repeat the password: ", again, sizeof(again)));
     const bool is_same = is_read && (!is_new || strcmp(ret_text, again) == 0);
     explicit_bzero(again, sizeof(again));
     (void)fclose(terminal);

@@ -146,6 +146,8 @@ int cli_command_ask(const struct cli_command *command, const char *warning);
  * code. The caller wipes it. */
 enum { CLI_PASSWORD_SIZE = 1025 };
 int cli_command_password(const struct cli_command *command, const char *user, char *ret_text);
-/* The same for an existing password, with one prompt. */
+/* Reads a line of standard input, which a terminal does not echo. */
+bool cli_command_read_secret(char *ret_text, size_t size);
+/* cli_command_password() for an existing password, with one prompt. */
 int cli_command_known_password(const struct cli_command *command, const char *user,
                                char *ret_text);

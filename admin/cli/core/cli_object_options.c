@@ -93,17 +93,22 @@ const struct cli_flag *cli_object_options(const struct object_kind *kind, bool i
     return flags;
 }
 
+enum { OPTION_TYPED_SIZE = 4097 }; /* a terminal takes no longer line */
+
 /* Reads a file, or standard input if path is NULL. Drops a byte order mark. */
 static bool option_read_file(const char *path, const struct object_field *field,
                              struct strbuf *text)
 {
     const bool is_one_line = !(field->flags & OBJECT_FILE);
     FILE *file = path ? fopen(path, "re") : stdin;
+    const bool is_typed = !path && is_one_line && isatty(STDIN_FILENO);
+    char typed[OPTION_TYPED_SIZE];
     int c = 0;
 
-    if (!path && is_one_line && isatty(STDIN_FILENO))
-        (void)fputs("Secret (not hidden): ", stderr);
-    while (file && text->size <= OPTION_FILE_MAX && (c = getc(file)) != EOF &&
+    if (is_typed && cli_command_read_secret(typed, sizeof(typed)))
+        strbuf_add_text(text, typed);
+    explicit_bzero(typed, sizeof(typed));
+    while (file && !is_typed && text->size <= OPTION_FILE_MAX && (c = getc(file)) != EOF &&
            !(is_one_line && c == '\n'))
         if (c != '\r' || field->format == OBJECT_FORMAT_IMAGE)
             strbuf_add_byte(text, (char)c);

@@ -106,6 +106,7 @@ const struct cli_words_noun cli_words_nouns[] = {
     {"check", "Find problems on all nodes"},
     {"diag", "Support bundles, expiry dates and checks of the data"},
     {"dns", "The DNS records that clients need"},
+    {"capture", "Record a client's requests, without names or secrets"},
     {"trace", "Where a message is"},
     {"log", "Recent log lines, and log levels"},
     {NULL, "Users"},

@@ -148,7 +148,8 @@ static const struct settings_key keys[] = {
                  "1000", "History messages sent to a joining occupant."),
     SETTINGS_BOOL(struct cluster_settings, room_defaults.is_persistent,
                   "rooms.default_persistent", "false",
-                  "Whether a room that a client creates is kept when it is empty."),
+                  "Whether a room that a client creates is kept when it is empty. A "
+                  "members-only room is kept unless its creator says otherwise."),
     SETTINGS_BOOL(struct cluster_settings, room_defaults.is_listed, "rooms.default_listed",
                   "true", "Whether everybody can find a new room."),
     SETTINGS_BOOL(struct cluster_settings, room_defaults.is_members_only,
@@ -180,6 +181,10 @@ static const struct settings_key keys[] = {
                  "notices or read markers; 0: never."),
     SETTINGS_TEXT(struct cluster_settings, room_defaults.language, "rooms.default_language", "",
                   "The language of a new room, such as en."),
+    SETTINGS_BOOL(struct cluster_settings, opens_unconfigured_rooms, "rooms.open_unconfigured",
+                  "false",
+                  "Whether a new room is unlocked and made persistent when its owner writes or "
+                  "invites without configuring it, as Dino does."),
     SETTINGS_BOOL(struct cluster_settings, has_team_members_only, "rooms.team_members_only",
                   "false",
                   "Whether a room that is created with a team is members-only by default."),
@@ -473,6 +478,11 @@ static const struct settings_key keys[] = {
                       "0s", "0s", "1d",
                       "The longest lifetime granted to a call that a PBX publishes; 0: as for "
                       "other publications."),
+    SETTINGS_DURATION(
+        struct cluster_settings, sip_connection_expires_max_ms, "sip.connection_expires_max",
+        "0s", "0s", "1d",
+        "The longest registration of a client that only its own connection reaches; "
+        "0: as for others."),
     SETTINGS_DURATION(struct cluster_settings, sip_expires_min_ms, "sip.expires_min", "1m",
                       "1s", "1h",
                       "Shortest SIP registration, publication or subscription; a request for "

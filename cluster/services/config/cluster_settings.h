@@ -156,6 +156,7 @@ struct cluster_settings {
     uint32_t rooms_per_user_max;         /* rooms per session */
     uint32_t rooms_history_max;          /* history messages sent on join */
     struct cluster_settings_room room_defaults;
+    bool opens_unconfigured_rooms;              /* rooms.open_unconfigured */
     bool has_team_members_only;                 /* rooms.team_members_only */
     bool refuses_connections;                   /* failover.refuse_connections */
     bool names_nodes;                           /* failover.name_nodes */
@@ -229,7 +230,8 @@ struct cluster_settings {
     char dns_servers[CLUSTER_SETTINGS_URL_SIZE];
     char check_ignored_hosts[CLUSTER_SETTINGS_SERVICES_SIZE]; /* "edge.example.com 192.0.2.1" */
     uint32_t backup_warning_days;                             /* 0: no warning */
-    uint64_t sip_phone_source_timeout_ms, sip_call_expires_max_ms;
+    uint64_t sip_phone_source_timeout_ms, sip_call_expires_max_ms,
+        sip_connection_expires_max_ms;
     uint64_t sip_expires_min_ms, sip_expires_max_ms;
     uint64_t sip_notify_interval_ms;
     uint64_t sip_keepalive_interval_ms;

@@ -16,9 +16,11 @@
 #include "base/util/cleanup.h"
 #include "base/util/container_of.h"
 #include "base/util/decimal.h"
+#include "base/util/err.h"
 #include "base/util/hashmap.h"
 #include "base/util/list.h"
 #include "base/util/mem.h"
+#include "cluster/services/capture/capture_tap.h"
 #include "proto/http/edge_prefix.h"
 #include "proto/http/http1.h"
 
@@ -337,6 +339,12 @@ static void httpd_send(struct httpd_call *call, int status, const char *type, st
             (struct http_msg_field){SPAN("content-length"), decimal_write(body.size, digits)};
     h[count++] = (struct http_msg_field){SPAN("cache-control"), SPAN("no-store")};
     h[count++] = (struct http_msg_field){SPAN("x-content-type-options"), SPAN("nosniff")};
+    if (capture_tap_is_on()) {
+        const struct httpd_request *r = &call->request;
+        capture_tap_http(
+            &r->peer, r->local_port,
+            &(struct capture_http){&r->message, r->prefix.size > 0, status, h, count, body});
+    }
     if (c) {
         c->call = NULL;
         httpd_set_deadline(c, c->server->config.request_ms);
@@ -442,7 +450,8 @@ static void httpd_on_closed(int rc, void *arg)
 {
     struct httpd_connection *c = arg;
     struct httpd *server = c->server;
-    (void)rc;
+    if (rc == ERR_TLS && capture_tap_is_on())
+        capture_tap_tls_failed(&c->origin.peer, c->origin.local_port);
     http1_free(c->http);
     wheel_cancel(loop_wheel(server->config.loop), &c->deadline);
     LIST_REMOVE(c, entry);

@@ -43,9 +43,13 @@ static void ils_directory_add_user(struct ils_directory *directory, const Admin_
     CLEANUP(arena_done) struct arena arena = {0};
     CLEANUP(strbuf_done) struct strbuf key = {0};
     const struct span id = span_text(user->name);
+    const char *upn = user->user_principal_name;
     const char *const names[] = {
         user->name, user->mail,
-        ils_store_is_same(user->mail, user->directory_uri) ? "" : user->directory_uri};
+        ils_store_is_same(user->mail, user->directory_uri) ? "" : user->directory_uri,
+        ils_store_is_same(upn, user->mail) || ils_store_is_same(upn, user->directory_uri)
+            ? ""
+            : upn};
 
     if (!user->home_cluster || user->disabled || !ils_directory_is_plain(id))
         return;

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Maps users to their home clusters. A cluster publishes the user IDs, mail addresses and
- * directory URIs of its home users in 256 pages; a key's digest selects its page. Pages with
- * the same number are adjacent in the store, so a lookup is one short scan of the local
- * replica, however many clusters there are.
+/* Maps users to their home clusters. A cluster publishes the user IDs, mail addresses,
+ * directory URIs and UPNs of its home users in 256 pages; a key's digest selects its page.
+ * Pages with the same number are adjacent in the store, so a lookup is one short scan of the
+ * local replica, however many clusters there are.
  *
  * Threads: any. */
 #pragma once

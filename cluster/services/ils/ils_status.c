@@ -126,7 +126,7 @@ static void ils_status_note_home(enum ils_directory_key kind, struct span key, c
                 ? "in one of them: presencectl enduser update USER --home-cluster=false"
                 : "change it for one of the two users",
             "the %s %.*s is at home in both %s and %s",
-            kind == ILS_DIRECTORY_USER_ID ? "user" : "mail address or directory URI",
+            kind == ILS_DIRECTORY_USER_ID ? "user" : "mail address, directory URI or UPN",
             SPAN_ARG(key), ils_status_cluster_id(homes->network, one),
             ils_status_cluster_id(homes->network, other));
 }

@@ -8,6 +8,7 @@
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "base/util/utf8.h"
+#include "cluster/services/capture/capture_tap.h"
 #include "replication/read/read_identity.h"
 
 static const uint64_t event_quiet_us = UINT64_C(3600) * 1000000;
@@ -72,6 +73,24 @@ static void event_log(const struct login_event *event, const struct login_record
                  LOG_STR("condition", event->condition), LOG_STR("tls", event->tls), LOG_END});
 }
 
+static bool event_is_about_client(enum login_reason reason)
+{
+    return reason == LOGIN_REASON_UNKNOWN_CLIENT || reason == LOGIN_REASON_REDIRECT_URI;
+}
+
+static void event_capture(const struct login_record_entry *entry)
+{
+    CLEANUP(strbuf_done) struct strbuf fix = {0};
+    const struct login_reason_row *reason = login_reason_row(entry->reason);
+
+    strbuf_add_text(&fix, reason->advice);
+    if (event_is_about_client(entry->reason))
+        strbuf_printf(&fix, " It has sent: %s", entry->name);
+    capture_tap_login(&(struct capture_tap_login){entry->address, entry->protocol,
+                                                  entry->mechanism, entry->name, entry->account,
+                                                  reason->code, strbuf_span(&fix).ptr});
+}
+
 void login_event_use_store(const struct statedb_view *view)
 {
     events.view = view;
@@ -81,7 +100,9 @@ void login_event_report(const struct login_event *event)
 {
     CLEANUP(arena_done) struct arena arena = {0};
     char *id = NULL;
-    char name[LOGIN_RECORD_NAME_MAX + 1] = "";
+    char name[LOGIN_RECORD_CLIENT_MAX + 1] = "";
+    const size_t name_max =
+        event_is_about_client(event->reason) ? LOGIN_RECORD_CLIENT_MAX : LOGIN_RECORD_NAME_MAX;
     if (event->protocol == LOGIN_EVENT_NONE)
         return;
     struct login_record_entry entry = {.reason = event->reason,
@@ -92,7 +113,7 @@ void login_event_report(const struct login_event *event)
     const bool is_routine = !event->reason && event->protocol >= LOGIN_EVENT_SIP;
 
     if (event->name.size)
-        memcpy(name, event->name.ptr, span_first(event->name, LOGIN_RECORD_NAME_MAX).size);
+        memcpy(name, event->name.ptr, span_first(event->name, name_max).size);
     utf8_repair(name);
     if (event->peer)
         cidr_address(event->peer, entry.address);
@@ -106,6 +127,8 @@ void login_event_report(const struct login_event *event)
     rwlock_leave(&events.lock);
     if (is_due)
         event_log(event, &entry);
+    if (capture_tap_is_on())
+        event_capture(&entry);
 }
 
 void login_event_report_as(const struct login_event *event, enum login_reason reason)

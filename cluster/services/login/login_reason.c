@@ -68,6 +68,12 @@ static const struct login_reason_row reasons[LOGIN_REASON_COUNT] = {
     [LOGIN_REASON_DEVICE_PASSWORD] = {"wrong-device-password",
                                       "a wrong, revoked or expired device password",
                                       "Make a new device password in the web client."},
+    [LOGIN_REASON_UNKNOWN_CLIENT] =
+        {"unknown-client", "the OAuth client is not registered",
+         "If you trust the client, add it with presencectl oauthclient add."},
+    [LOGIN_REASON_REDIRECT_URI] =
+        {"wrong-redirect-uri", "the OAuth client lacks this redirect URI",
+         "If you trust the URI, add it with presencectl oauthclient update."},
 };
 
 const struct login_reason_row *login_reason_row(enum login_reason reason)

@@ -34,6 +34,8 @@ enum login_reason {
     LOGIN_REASON_UNKNOWN_SUBJECT, /* not a guess: a trusted party named the user */
     LOGIN_REASON_SSO_ONLY,
     LOGIN_REASON_DEVICE_PASSWORD,
+    LOGIN_REASON_UNKNOWN_CLIENT, /* the name of these two: the client ID and the redirect URI */
+    LOGIN_REASON_REDIRECT_URI,
     LOGIN_REASON_COUNT
 };
 

@@ -17,6 +17,7 @@
 
 enum {
     LOGIN_RECORD_NAME_MAX = 128,    /* bytes; longer names are cut */
+    LOGIN_RECORD_CLIENT_MAX = 512,  /* the same for an OAuth client with its redirect URI */
     LOGIN_RECORD_ACCOUNT_MAX = 10,  /* successes of one account, and as many failures */
     LOGIN_RECORD_ADDRESS_MAX = 50,  /* unknown names from one address or IPv6 network */
     LOGIN_RECORD_KNOWN_MAX = 50000, /* successes, and as many failures; 300 bytes each */

@@ -31,6 +31,8 @@ const Admin__PushSettings *push_device_settings(const struct statedb_view *view,
         return &off;
     if (!settings->call_text[0]) /* also in settings that an earlier release stored */
         settings->call_text = settings->alert_text;
+    if (!settings->missed_call_text[0])
+        settings->missed_call_text = UNCONST("Missed call");
     return settings;
 }
 

@@ -509,6 +509,16 @@ void occupancy_notify_outsider(struct session *s, const Store__FeedRow *row)
         row);
 }
 
+static void occupancy_configured(const struct im_worker *w, struct occupancy_room *room)
+{
+    READ_OWNED Store__RoomRow *former = STEAL(room->row);
+
+    occupancy_read_row(w, room);
+    if (strcmp(read_room_avatar(former), read_room_avatar(room->row)) != 0)
+        for (const struct occupancy *at = room->first; at; at = at->next)
+            room_join_avatar(at);
+}
+
 void occupancy_row(struct im_worker *w, uint64_t index, const Store__FeedRow *row)
 {
     room_catchup_note(w, index, row);
@@ -532,7 +542,7 @@ void occupancy_row(struct im_worker *w, uint64_t index, const Store__FeedRow *ro
         return;
     }
     if (row->kind == STORE__FEED_ROW__KIND__ROOM_CONFIGURED)
-        occupancy_read_row(w, room);
+        occupancy_configured(w, room);
     occupancy_notify_all(room, row, NULL);
 }
 

@@ -148,8 +148,29 @@ static void room_join_subject(const struct occupancy *at)
     packet_unref(p);
 }
 
+void room_join_avatar(const struct occupancy *at)
+{
+    Store__FeedRow row = STORE__FEED_ROW__INIT;
+
+    row.kind = STORE__FEED_ROW__KIND__ROOM_AVATAR;
+    row.user = at->room->name;
+    occupancy_notify(at, &row);
+}
+
+/* A mirror learns of the avatar with an entry, so the worker's copy of its row may lack it. */
+static void room_join_show_avatar(const struct occupancy *at)
+{
+    READ_OWNED Store__RoomRow *mirror = NULL;
+
+    if (at->room->row && at->room->row->host_peer)
+        (void)read_room(room_join_view(at), span_text(at->room->name), &mirror);
+    if (read_room_avatar(mirror ? mirror : at->room->row)[0])
+        room_join_avatar(at);
+}
+
 void room_join_show(const struct occupancy *at, const Store__RoomEvent *event)
 {
+    room_join_show_avatar(at);
     room_join_occupants(at, at->entered);
     room_join_self(at, event);
     room_join_history(at, event->history, NULL);
@@ -158,6 +179,7 @@ void room_join_show(const struct occupancy *at, const Store__RoomEvent *event)
 
 void room_join_again(const struct occupancy *at, const struct takeover_sent *sent)
 {
+    room_join_show_avatar(at);
     room_join_occupants(at, UINT64_MAX);
     room_join_self(at, NULL);
     room_join_history(at, NULL, sent);

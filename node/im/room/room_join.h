@@ -18,3 +18,6 @@ void room_join_show(const struct occupancy *at, const Store__RoomEvent *event);
 /* Repeats the sequence for a client that may have missed it on another node: the current
  * occupants, and the history that it lacks. */
 void room_join_again(const struct occupancy *at, const struct takeover_sent *sent);
+
+/* Sends the room's own presence, which has the hash of its avatar. */
+void room_join_avatar(const struct occupancy *at);

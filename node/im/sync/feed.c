@@ -216,6 +216,7 @@ static void feed_user_row(struct user *u, uint64_t index, const Store__FeedRow *
     case STORE__FEED_ROW__KIND__ROOM_MESSAGE:
     case STORE__FEED_ROW__KIND__ROOM_OCCUPANT:
     case STORE__FEED_ROW__KIND__ROOM_CONFIGURED:
+    case STORE__FEED_ROW__KIND__ROOM_AVATAR:
     case STORE__FEED_ROW__KIND__ROOM_DESTROYED:
     case STORE__FEED_ROW__KIND__ROOM_AFFILIATED:
     case STORE__FEED_ROW__KIND__ROOM_UNANSWERED:

@@ -13,6 +13,7 @@
 #include "node/sip/registrar/sip_contact.h"
 #include "node/sip/registrar/sip_device.h"
 #include "node/sip/transport/sip_flow.h"
+#include "proto/sip/sip_text.h"
 
 enum { REGISTRAR_AGENT_MAX = 128 };
 
@@ -195,6 +196,23 @@ static unsigned registrar_judge(struct registration *r, const char **ret_why)
     return record_table_is_congested(r->registrar->table) ? 503 : 0;
 }
 
+/* A client is out of reach once its connection or its NAT binding is lost, and notices that
+ * only when it registers again. One that uses RFC 5626 watches its flow by itself. */
+static void registrar_shorten(const struct sip_incoming *request,
+                              const struct sip_msg_contact *contact, uint32_t *lifetime_s)
+{
+    const struct cluster_settings *settings = request->context->settings;
+    const uint64_t max_ms =
+        MAX(settings->sip_connection_expires_max_ms, settings->sip_expires_min_ms);
+
+    if (settings->sip_connection_expires_max_ms && request->admitted != SIP_ADMIT_TRUNK &&
+        request->message->path.size == 0 &&
+        span_is_none(sip_text_param(contact->params, "reg-id")) &&
+        (request->source.transport != SIP_HOP_UDP ||
+         sip_hop_is_other_address(&request->source, contact->uri.host)))
+        *lifetime_s = (uint32_t)MIN((uint64_t)*lifetime_s, max_ms / 1000);
+}
+
 static void registrar_register(struct sip_incoming *request, void *state)
 {
     struct registration *r = arena_zeroed(&request->arena, sizeof(*r));
@@ -209,9 +227,11 @@ static void registrar_register(struct sip_incoming *request, void *state)
         sip_incoming_reply_status(request, status, why);
         return;
     }
-    for (size_t i = 0; i < request->message->contact_count; i++)
+    for (size_t i = 0; i < request->message->contact_count; i++) {
         if (!sip_incoming_grant(request, &request->message->contacts[i], &r->lifetimes_s[i]))
             return;
+        registrar_shorten(request, &request->message->contacts[i], &r->lifetimes_s[i]);
+    }
     sip_registrar_check_user(r->registrar, r->user); /* the reply lists the user's bindings */
     registrar_apply(r);
     record_table_sync(r->registrar->table, &r->wait);

@@ -13,6 +13,7 @@
 #include "base/util/err.h"
 #include "base/util/list.h"
 #include "base/util/mem.h"
+#include "cluster/services/capture/capture_tap.h"
 #include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/telephony/phone/phone_admission.h"
@@ -134,10 +135,9 @@ static bool connection_read_stream(struct sip_connection *c, struct span bytes)
         if (event == SIP_FRAMER_PING) {
             bytestream_write(c->stream, SPAN("\r\n"));
         } else if (event == SIP_FRAMER_MESSAGE) {
-            t->events.received(frame, 0, &c->hop, t->events.arg);
+            sip_transport_received(t, frame, 0, &c->hop);
         } else {
-            t->events.received(frame, event == SIP_FRAMER_TOO_BIG ? 513 : 400, &c->hop,
-                               t->events.arg);
+            sip_transport_received(t, frame, event == SIP_FRAMER_TOO_BIG ? 513 : 400, &c->hop);
             bytestream_close(c->stream);
         }
     }
@@ -158,7 +158,7 @@ static bool connection_read_websocket(struct sip_connection *c, struct span byte
             break;
         c->message_ms = 0;
         if (event == SIP_WEBSOCKET_MESSAGE)
-            t->events.received(message, 0, &c->hop, t->events.arg);
+            sip_transport_received(t, message, 0, &c->hop);
         else
             bytestream_close(c->stream);
     }
@@ -362,6 +362,8 @@ void sip_connection_write(struct sip_connection *connection, struct span bytes,
 {
     CLEANUP(strbuf_done) struct strbuf frame = {0};
     connection->active_ms = loop_now_ms(connection->transport->context->loop);
+    if (capture_tap_is_on())
+        capture_tap_sip(connection->hop.address, false, bytes);
     if (connection->websocket) {
         sip_websocket_frame(&frame, bytes);
         bytes = strbuf_span(&frame);

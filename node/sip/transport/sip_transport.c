@@ -9,6 +9,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
+#include "cluster/services/capture/capture_tap.h"
 #include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/telephony/phone/phone_admission.h"
@@ -36,6 +37,14 @@ static void transport_answer_stun(const struct sip_transport *t, struct span byt
         (void)transport_send_datagram(t, source, strbuf_span(&response));
 }
 
+void sip_transport_received(const struct sip_transport *transport, struct span bytes,
+                            unsigned fault, const struct sip_hop *source)
+{
+    if (capture_tap_is_on())
+        capture_tap_sip(source->address, true, bytes);
+    transport->events.received(bytes, fault, source, transport->events.arg);
+}
+
 static void transport_datagram(struct span bytes, const struct sockaddr_storage *peer,
                                void *arg)
 {
@@ -45,7 +54,7 @@ static void transport_datagram(struct span bytes, const struct sockaddr_storage 
     if (bytes.size > 4 && bytes.ptr[0] == '\0') /* RFC 5626, 8 */
         transport_answer_stun(t, bytes, &source);
     else
-        t->events.received(bytes, 0, &source, t->events.arg);
+        sip_transport_received(t, bytes, 0, &source);
 }
 
 static void transport_datagram_refused(struct span bytes, bool is_closed, void *arg)
@@ -228,6 +237,8 @@ void sip_transport_free(struct sip_transport *transport)
 int sip_transport_send(struct sip_transport *transport, const struct sip_hop *hop,
                        struct span bytes)
 {
+    if (hop->transport == SIP_HOP_UDP && capture_tap_is_on())
+        capture_tap_sip(hop->address, false, bytes);
     if (hop->transport == SIP_HOP_UDP)
         return transport_send_datagram(transport, hop, bytes);
     struct sip_connection *connection = sip_connection_find(transport, hop);

@@ -48,6 +48,10 @@ void sip_transport_close(struct sip_transport *transport);
 /* After the loop has ended. NULL is allowed. */
 void sip_transport_free(struct sip_transport *transport);
 
+/* For node/sip/transport: passes a message to the events. */
+void sip_transport_received(const struct sip_transport *transport, struct span bytes,
+                            unsigned fault, const struct sip_hop *source);
+
 /* Sends a datagram, or writes to the connection that the hop names. Returns 0, ERR_CLOSED if
  * there is no such socket, or the error of datagram_send(). */
 int sip_transport_send(struct sip_transport *transport, const struct sip_hop *hop,

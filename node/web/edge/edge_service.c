@@ -49,8 +49,9 @@ static enum httpd_proxy edge_on_accept(struct sockaddr_storage *peer, void *arg)
 static const char *edge_on_request(struct httpd_request *request, void *arg)
 {
     static const char *const allowed[] = {
-        "/cucm-uds/",    "/EPASSoap/",   "/SP",          "/get_edge_",        "/.well-known/",
-        "/ssosp/oauth/", "/ssosp/saml/", "/ssosp/oidc/", "/ssosp/ws/public/", "/jabber-config",
+        "/cucm-uds/",        "/EPASSoap/",     "/SP",          "/get_edge_",
+        "/.well-known/",     "/ssosp/oauth/",  "/ssosp/saml/", "/ssosp/oidc/",
+        "/ssosp/ws/public/", "/jabber-config", "/authorize",
     };
     const struct web_context *web = arg;
     edge_policy_apply(replica_view(web->replica), &request->message, request->prefix.size > 0,
@@ -177,6 +178,22 @@ static void edge_serve_sso(struct httpd_request *request)
         xml_builder_leaf_bool(&b, "AllowEmbeddedSafari", config->embedded_safari);
     }
     httpd_reply(request, 200, "application/xml", xml_builder_finish(&b));
+}
+
+/* Jabber asks an Expressway for a token at this path. Its home cluster issues it. */
+static void edge_serve_authorize(struct httpd_request *request)
+{
+    const struct edge_service *service = request->context;
+    CLEANUP(strbuf_done) struct strbuf location = {0};
+    if (!edge_is_remote_call(request) || !edge_allows_query(request))
+        return;
+    const char *home = edge_home_of_query(service->web, request);
+    if (home)
+        request->prefix = span_text(home);
+    strbuf_printf(&location, "%s?%.*s", oauth_call_url(request, OAUTH_CALL_AUTHORIZE_PATH),
+                  SPAN_ARG(request->message.query));
+    httpd_add_header(request, "location", strbuf_span(&location));
+    httpd_reply(request, 302, NULL, SPAN(""));
 }
 
 /* ---- get_edge_config -------------------------------------------------------------------- */
@@ -309,6 +326,7 @@ static void *edge_open(struct web_context *context)
 static const struct httpd_route edge_routes[] = {
     {"GET", "/get_edge_sso", .handle = edge_serve_sso},
     {"GET", "/get_edge_sso/", .handle = edge_serve_sso},
+    {"GET", "/authorize", .handle = edge_serve_authorize},
     {"GET", "/get_edge_config", .handle = edge_serve_config},
     {"GET", "/get_edge_config/", .handle = edge_serve_config},
     {0},

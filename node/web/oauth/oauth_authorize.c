@@ -184,6 +184,8 @@ static bool authorize_read(struct oauth_call *call, struct authorize *a)
         a->fields[i] = (struct oauth_page_field){authorize_names[i], is_too_long ? "" : value};
     }
     if (!oauth_call_find_client(call, a->fields[FIELD_CLIENT_ID].value)) {
+        oauth_call_report_client(call, a->fields[FIELD_CLIENT_ID].value,
+                                 LOGIN_REASON_UNKNOWN_CLIENT);
         oauth_call_fail(
             call, 400, "invalid_request",
             "The client_id is missing or not registered: presencectl oauthclient add");
@@ -191,6 +193,7 @@ static bool authorize_read(struct oauth_call *call, struct authorize *a)
     }
     a->redirect_uri = authorize_choose_uri(call, a->fields[FIELD_REDIRECT_URI].value);
     if (!a->redirect_uri || call->bad_parameter == authorize_names[FIELD_REDIRECT_URI]) {
+        oauth_call_report_client(call, call->client->name, LOGIN_REASON_REDIRECT_URI);
         oauth_call_fail(call, 400, "invalid_request",
                         "The redirect_uri is missing or not registered for this client");
         return false;

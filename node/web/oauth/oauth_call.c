@@ -6,6 +6,7 @@
 #include "base/util/cleanup.h"
 #include "cluster/services/edge/edge_policy.h"
 #include "cluster/services/grant/grant_revocation.h"
+#include "cluster/services/login/login_event.h"
 #include "cluster/services/oauth/oauth_keys.h"
 #include "cluster/services/object/object_store.h"
 #include "proto/http/http_params.h"
@@ -93,6 +94,18 @@ bool oauth_call_find_client(struct oauth_call *call, const char *client_id)
                                        call->arena, &call->client) == 1;
 }
 
+void oauth_call_report_client(struct oauth_call *call, const char *client_id,
+                              enum login_reason reason)
+{
+    CLEANUP(strbuf_done) struct strbuf name = {0};
+    const char *uri = oauth_call_parameter(call, "redirect_uri");
+
+    strbuf_printf(&name, "client_id=%s%s%s", client_id, uri[0] ? " redirect_uri=" : "", uri);
+    if (client_id[0])
+        login_event_report(&(struct login_event){LOGIN_EVENT_OAUTH, reason, &call->http->peer,
+                                                 .name = strbuf_span(&name)});
+}
+
 /* ---- Client authentication -------------------------------------------------------------- */
 
 static void oauth_call_check_secret(struct oauth_call *call, struct span secret,
@@ -152,10 +165,13 @@ void oauth_call_authenticate(struct oauth_call *call, void (*next)(struct oauth_
     const char *client_id = is_basic ? oauth_call_form_decode(call, basic.user).ptr
                                      : oauth_call_parameter(call, "client_id");
     call->next = next;
-    if (!oauth_call_find_client(call, client_id))
+    if (!oauth_call_find_client(call, client_id)) {
+        oauth_call_report_client(call, client_id, LOGIN_REASON_UNKNOWN_CLIENT);
         oauth_call_fail(call, 401, "invalid_client",
                         "The client_id is missing or not registered");
-    else if (!call->client->confidential)
+        return;
+    }
+    if (!call->client->confidential)
         next(call);
     else if (is_basic)
         oauth_call_check_secret(call, basic.secret, oauth_call_basic_checked);

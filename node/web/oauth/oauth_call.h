@@ -7,6 +7,7 @@
 
 #include <jansson.h>
 
+#include "cluster/services/login/login_reason.h"
 #include "cluster/services/object/object_batch.h"
 #include "node/auth/auth_token.h"
 #include "node/web/web_context.h"
@@ -43,6 +44,11 @@ const char *oauth_call_parameter(struct oauth_call *call, const char *name);
 
 /* Looks up a client and sets call->client. */
 bool oauth_call_find_client(struct oauth_call *call, const char *client_id);
+
+/* Reports a refused client ID or redirect URI as a failed login, so that the operator can see
+ * what to register. */
+void oauth_call_report_client(struct oauth_call *call, const char *client_id,
+                              enum login_reason reason);
 
 /* Identifies the client of a POST and checks its secret (RFC 6749, 2.3.1). Calls next with
  * call->client set, or replies with an error. */

@@ -10,6 +10,7 @@
 #include "base/util/hex.h"
 #include "base/util/mem.h"
 #include "cluster/ha/admission.h"
+#include "cluster/services/capture/capture_tap.h"
 #include "cluster/services/directory/directory_domain.h"
 #include "cluster/services/directory/directory_home.h"
 #include "cluster/services/edge/edge_policy.h"
@@ -39,8 +40,15 @@ static void c2s_read_on(struct c2s *c);
 
 /* ---- Output and teardown ----------------------------------------------------------------- */
 
+static struct capture_tap_stream c2s_captured(struct c2s *c)
+{
+    return (struct capture_tap_stream){&c->peer, xmpp_stream_user(c->xmpp), &c->capture_number};
+}
+
 void c2s_write(struct c2s *c, struct span bytes)
 {
+    if (capture_tap_is_on())
+        capture_tap_xmpp_output(c2s_captured(c), bytes);
     if (c->web)
         c2s_web_write(c, bytes);
     else
@@ -109,6 +117,8 @@ static void c2s_closed(int rc, void *arg)
 {
     struct c2s *c = arg;
     log_debug("c2s: connection ended", LOG_SPAN("user", xmpp_stream_user(c->xmpp)), LOG_RC(rc));
+    if (rc == ERR_TLS && capture_tap_is_on() && !xmpp_stream_is_authenticated(c->xmpp))
+        capture_tap_tls_failed(&c->peer, 0);
     c->stream = NULL;
     c2s_login_queue_forget(c);
     c2s_sasl_free(c->sign_in);
@@ -145,6 +155,8 @@ static void c2s_take(struct c2s *c, const struct xml_reader_event *event, struct
 {
     enum xmpp_stream_action action = XMPP_STREAM_CONTINUE;
 
+    if (capture_tap_is_on() && event->kind <= XML_READER_ELEMENT)
+        capture_tap_xmpp_input(c2s_captured(c), event->node);
     switch (event->kind) {
     case XML_READER_OPENED: {
         const bool is_new =

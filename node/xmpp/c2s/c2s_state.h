@@ -86,6 +86,7 @@ struct c2s {
     struct c2s_mark *marks;            /* array of C2S_MARKS_MAX; NULL if not used recently */
     unsigned mark_first, mark_count;   /* a ring, oldest first */
     enum c2s_listener_kind listener_kind;
+    uint32_t capture_number;
     bool is_direct_tls; /* includes the web listener */
     bool is_admitted;   /* the redirect check is done */
     bool is_bound;

@@ -13,6 +13,7 @@
 #include "node/xmpp/core/xmpp_session_state.h"
 #include "proto/xmpp/core/stanza_id.h"
 #include "proto/xmpp/core/xmpp_ns.h"
+#include "proto/xmpp/ext/avatar.h"
 #include "proto/xmpp/muc/muc_message.h"
 #include "proto/xmpp/muc/muc_presence.h"
 #include "replication/raft/level.h"
@@ -216,6 +217,16 @@ static struct xml_node *muc_notice(struct arena *arena, const struct packet *p,
     return n;
 }
 
+struct xml_node *muc_render_avatar(struct arena *arena, struct span room,
+                                   const Store__RoomRow *row)
+{
+    struct xml_node *n =
+        stanza_new(arena, STANZA_PRESENCE, STANZA_AVAILABLE, room, SPAN_NONE, SPAN_NONE);
+
+    (void)avatar_mark(arena, n, muc_text(arena, read_room_avatar(row)));
+    return n;
+}
+
 struct xml_node *muc_render_event(struct arena *arena, const struct packet *p,
                                   const Store__FeedRow *feed, const Store__RoomRow *row)
 {
@@ -223,6 +234,8 @@ struct xml_node *muc_render_event(struct arena *arena, const struct packet *p,
                              feed->kind == STORE__FEED_ROW__KIND__ROOM_DESTROYED;
     if (feed->kind == STORE__FEED_ROW__KIND__ROOM_UNANSWERED)
         return muc_unanswered(arena, p, feed->room->occupant);
+    if (feed->kind == STORE__FEED_ROW__KIND__ROOM_AVATAR)
+        return muc_render_avatar(arena, p->room, row);
     return is_presence ? muc_occupant(arena, p, feed, row) : muc_notice(arena, p, feed, row);
 }
 
@@ -293,8 +306,8 @@ struct xml_node *muc_render(struct arena *arena, const struct xmpp_session *f,
         unpacked = store__feed_row__unpack(NULL, p->body.size, (const uint8_t *)p->body.ptr);
     const Store__FeedRow *feed = p->event ? p->event : unpacked;
     /* The worker's copy of a mirror's row lacks what came with this entry. */
-    if (feed && p->is_own && row && row->host_peer && !own &&
-        read_room(im_view(f->im), p->room, &own) == 1)
+    if (feed && (p->is_own || feed->kind == STORE__FEED_ROW__KIND__ROOM_AVATAR) && row &&
+        row->host_peer && !own && read_room(im_view(f->im), p->room, &own) == 1)
         row = own;
     n = feed ? muc_render_event(arena, p, feed, row)
              : muc_render_stored(arena, p, muc_secret(row));

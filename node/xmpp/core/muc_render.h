@@ -23,6 +23,10 @@ struct xml_node *muc_render(struct arena *arena, const struct xmpp_session *f,
 struct xml_node *muc_render_event(struct arena *arena, const struct packet *p,
                                   const Store__FeedRow *feed, const Store__RoomRow *row);
 
+/* The presence of the room itself, with the hash of its avatar (XEP-0486). row may be NULL. */
+struct xml_node *muc_render_avatar(struct arena *arena, struct span room,
+                                   const Store__RoomRow *row);
+
 /* Renders a message for the room's archive. secret: RoomRow.secret. */
 struct xml_node *muc_render_stored(struct arena *arena, const struct packet *p,
                                    struct span secret);

@@ -6,6 +6,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/strbuf.h"
 #include "node/im/core/im.h"
+#include "node/im/core/im_commit.h"
 #include "node/im/core/packet.h"
 #include "node/im/room/room_status.h"
 #include "node/im/room/rooms.h"
@@ -76,12 +77,9 @@ static void muc_enter(struct xmpp_iq *in)
     struct xmpp_session *f = in->xmpp;
     CLEANUP(strbuf_done) struct strbuf body = {0}, ticket = {0};
     Store__RoomHistory history = STORE__ROOM_HISTORY__INIT;
-    struct muc_presence_join join;
+    const struct muc_presence_join join =
+        muc_presence_parse(in->stanza, in->arena, monoclock_wall_us());
 
-    if (muc_presence_parse(in->stanza, in->arena, monoclock_wall_us(), &join) < 0) {
-        xmpp_iq_fail(in, STANZA_ERROR_BAD_REQUEST);
-        return;
-    }
     user_avatar_mark(f, in->arena, in->stanza->node,
                      !muc_vcard_is_open(xmpp_iq_view(in), address_bare(&in->to)));
     muc_body(in, &body);
@@ -231,6 +229,30 @@ static void muc_ask_voice(struct xmpp_iq *in)
     muc_send_made(in, n, room, PACKET_QUEUE, STORE__ROOM_ROLE__ROLE_MODERATOR);
 }
 
+/* Dino never configures a room that it has created. Only owners are in a locked room. */
+static void muc_open_unconfigured(const struct xmpp_iq *in)
+{
+    const struct span room = address_bare(&in->to);
+    READ_OWNED Store__RoomRow *own = NULL;
+    Store__RoomChange change = STORE__ROOM_CHANGE__INIT;
+    Store__Command command = STORE__COMMAND__INIT;
+
+    if (!im_worker_settings(in->worker)->opens_unconfigured_rooms)
+        return;
+    const Store__RoomRow *row = rooms_row(in->worker, room, &own);
+    if (!row || !row->is_locked || !row->config || !row->config_index ||
+        rooms_nick(in->xmpp->session, room).size == 0)
+        return;
+    Store__RoomConfig config = *row->config;
+    config.is_persistent = true;
+    change.room = muc_iq_text(in->arena, room);
+    change.config = &config;
+    change.config_index = row->config_index; /* the owner's own form wins */
+    command.body_case = STORE__COMMAND__BODY_ROOM_CHANGE;
+    command.room_change = &change;
+    im_commit(in->worker, &command, NULL, NULL);
+}
+
 static void muc_to_room(struct xmpp_iq *in)
 {
     struct muc_message m;
@@ -240,6 +262,10 @@ static void muc_to_room(struct xmpp_iq *in)
         xmpp_iq_fail(in, condition);
         return;
     }
+    if (m.kind == MUC_MESSAGE_INVITE ||
+        (m.kind == MUC_MESSAGE_TALK &&
+         xml_node_child(in->stanza->node, "body", XMPP_NS_CLIENT)))
+        muc_open_unconfigured(in);
     switch (m.kind) {
     case MUC_MESSAGE_TALK:
     case MUC_MESSAGE_SUBJECT:

@@ -186,6 +186,10 @@ static void options_configure(struct xmpp_iq *iq, const Store__RoomRow *row,
     const struct options_users users = {iq->arena, now, given, &change};
 
     muc_iq_owner_take(iq->arena, given, &config);
+    /* Some clients create a private group without a word on its persistence. */
+    if (row->is_locked && given->is_members_only &&
+        !(given->fields & MUC_CONFIG_HAS_IS_PERSISTENT))
+        config.is_persistent = true;
     if (given->is_protected && !config.password[0]) { /* XEP-0045, 10.1.3 */
         xmpp_iq_fail(iq, STANZA_ERROR_NOT_ACCEPTABLE);
         return;

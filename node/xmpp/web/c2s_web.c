@@ -9,6 +9,7 @@
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "cluster/ha/admission.h"
+#include "cluster/services/capture/capture_tap.h"
 #include "cluster/services/edge/edge_policy.h"
 #include "cluster/services/http/httpd_relay.h"
 #include "node/im/core/im.h"
@@ -429,6 +430,19 @@ static void web_count_body(struct c2s *c, bool is_big)
     c->service->big_body_count += is_big ? 1U : -1U;
 }
 
+/* The web services record the requests that they have taken over, and BOSH is recorded as a
+ * stream. */
+static void web_capture(struct http_exchange *x, int status, void *arg)
+{
+    if (!capture_tap_is_on() || x->request.path.size == 0 ||
+        (status == 200 && (span_is(x->request.path, C2S_WEB_PATH_BOSH) ||
+                           span_is(x->request.path, "/httpbinding"))))
+        return;
+    const struct sockaddr_storage peer = c2s_web_client_address(arg, x);
+    capture_tap_http(&peer, 0,
+                     &(struct capture_http){.request = &x->request, .status = status});
+}
+
 struct c2s_web *c2s_web_new(struct c2s *c)
 {
     const struct http_msg_events events = {.requested = web_requested,
@@ -436,6 +450,7 @@ struct c2s_web *c2s_web_new(struct c2s *c)
                                            .received = web_received,
                                            .cancelled = web_cancelled,
                                            .wrote = web_wrote,
+                                           .answered = web_capture,
                                            .arg = c,
                                            .hsts_s = c->service->config.hsts_s};
     struct c2s_web *w = mem_zeroed(1, sizeof(*w));

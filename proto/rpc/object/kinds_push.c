@@ -8,6 +8,8 @@ static const struct object_field push_settings_fields[] = {
     {"alert_text", "What it shows in place of the message.", .flags = OBJECT_REQUIRED,
      .fallback = "New message"},
     {"call_text", "What it shows for a call.", .fallback = "Incoming call"},
+    {"missed_call_text", "What it shows when the caller has given up.",
+     .fallback = "Missed call"},
     {"rooms", "Which messages of rooms are notified.", .choices = "all|mentions|none",
      .fallback = "all"},
     {"services", "The only domains of XEP-0357 push services; by default any.",

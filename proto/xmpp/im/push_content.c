@@ -11,11 +11,12 @@
 /* Bytes of a body that are searched for a nick. The search runs once for each device. */
 enum { PUSH_CONTENT_SEARCH_MAX = 8192 };
 
-static bool push_content_is_call(const struct xml_node *message)
+#define PUSH_CONTENT_NS_INVITES "urn:xmpp:call-invites:0"
+
+const struct xml_node *push_content_signal(const struct xml_node *message, const char *name)
 {
-    return xml_node_child(message, "propose", "urn:xmpp:jingle-message:0") ||
-           xml_node_child(message, "propose", "urn:xmpp:jingle-message:1") ||
-           xml_node_child(message, "invite", "urn:xmpp:call-invites:0");
+    const struct xml_node *signal = xml_node_child(message, name, "urn:xmpp:jingle-message:0");
+    return signal ? signal : xml_node_child(message, name, "urn:xmpp:jingle-message:1");
 }
 
 static bool push_content_is_invitation(const struct xml_node *message)
@@ -39,8 +40,12 @@ struct push_content push_content_of(const struct xml_node *message, struct arena
     struct push_content content = {.is_encrypted = message_content_is_encrypted(message)};
 
     content.text = body && !content.is_encrypted ? xml_node_text(body, arena) : SPAN_NONE;
-    if (push_content_is_call(message))
+    if (push_content_signal(message, "propose") ||
+        xml_node_child(message, "invite", PUSH_CONTENT_NS_INVITES))
         content.kind = PUSH_CONTENT_CALL;
+    else if (push_content_signal(message, "retract") ||
+             xml_node_child(message, "retract", PUSH_CONTENT_NS_INVITES))
+        content.kind = PUSH_CONTENT_MISSED_CALL;
     else if (push_content_is_invitation(message))
         content.kind = PUSH_CONTENT_INVITATION;
     else if ((body || content.is_encrypted) && !push_content_is_key_exchange(message))
@@ -95,9 +100,9 @@ bool push_content_mentions(const struct xml_node *message, struct span user, str
 const char *push_content_name(enum push_content_kind kind)
 {
     static const char *const names[] = {
-        [PUSH_CONTENT_NONE] = "",          [PUSH_CONTENT_MESSAGE] = "message",
-        [PUSH_CONTENT_CALL] = "call",      [PUSH_CONTENT_INVITATION] = "invitation",
-        [PUSH_CONTENT_ROOM] = "room",      [PUSH_CONTENT_MENTION] = "mention",
-        [PUSH_CONTENT_REQUEST] = "request"};
+        [PUSH_CONTENT_NONE] = "",           [PUSH_CONTENT_MESSAGE] = "message",
+        [PUSH_CONTENT_CALL] = "call",       [PUSH_CONTENT_INVITATION] = "invitation",
+        [PUSH_CONTENT_ROOM] = "room",       [PUSH_CONTENT_MENTION] = "mention",
+        [PUSH_CONTENT_REQUEST] = "request", [PUSH_CONTENT_MISSED_CALL] = "missed-call"};
     return names[kind];
 }

@@ -6,10 +6,11 @@
 #include "proto/xml/xml_node.h"
 
 enum push_content_kind {
-    PUSH_CONTENT_NONE, /* nothing for the user, such as a receipt or the end of a call */
+    PUSH_CONTENT_NONE, /* nothing for the user, such as a receipt */
     PUSH_CONTENT_MESSAGE,
-    PUSH_CONTENT_CALL,       /* XEP-0353, XEP-0482 */
-    PUSH_CONTENT_INVITATION, /* to a room: XEP-0045, 7.8.2; XEP-0249 */
+    PUSH_CONTENT_CALL,        /* XEP-0353, XEP-0482 */
+    PUSH_CONTENT_MISSED_CALL, /* the caller has given up */
+    PUSH_CONTENT_INVITATION,  /* to a room: XEP-0045, 7.8.2; XEP-0249 */
     /* The caller knows these from the envelope. */
     PUSH_CONTENT_ROOM,    /* a message to all occupants */
     PUSH_CONTENT_MENTION, /* such a message that names the user */
@@ -24,6 +25,9 @@ struct push_content {
 
 /* message: the element that holds the stanza's children. */
 struct push_content push_content_of(const struct xml_node *message, struct arena *arena);
+
+/* The message's element of XEP-0353 with this name, or NULL. */
+const struct xml_node *push_content_signal(const struct xml_node *message, const char *name);
 
 /* Whether the body has the nick as a word, ignoring the case of ASCII letters, or a mention
  * (XEP-0372) refers to the user's bare JID or to an occupant JID with the nick. */

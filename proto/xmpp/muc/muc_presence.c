@@ -16,33 +16,37 @@
 
 /* ---- To a room -------------------------------------------------------------------------- */
 
-/* Parses an optional number. If it is absent, *number is unchanged. */
-static int muc_history_number(const struct xml_node *history, const char *name,
-                              uint32_t *number)
+/* A limit that is absent or not a number is no limit. */
+static uint32_t muc_history_number(const struct xml_node *history, const char *name)
 {
-    const struct span value = xml_node_attr(history, name);
-    return span_is_none(value) ? 0 : decimal_u32(value, number);
+    uint32_t number = 0;
+    return decimal_u32(xml_node_attr(history, name), &number) < 0 ? UINT32_MAX : number;
 }
 
-static int muc_history_parse(const struct xml_node *history, uint64_t now_us,
-                             struct muc_presence_history *h)
+/* The limits are only a wish, so a wrong one does not cost the join. A time without the zone
+ * that XEP-0082 requires is in UTC. */
+static struct muc_presence_history muc_history_parse(const struct xml_node *history,
+                                                     uint64_t now_us)
 {
+    CLEANUP(strbuf_done) struct strbuf in_utc = {0};
     const struct span since = xml_node_attr(history, "since");
-    uint32_t seconds = UINT32_MAX;
-
-    if (muc_history_number(history, "maxstanzas", &h->stanzas) < 0 ||
-        muc_history_number(history, "maxchars", &h->chars) < 0 ||
-        muc_history_number(history, "seconds", &seconds) < 0 ||
-        (!span_is_none(since) && xmpp_time_parse(since, &h->since_us) < 0))
-        return ERR_PROTOCOL;
+    const uint32_t seconds = muc_history_number(history, "seconds");
     const uint64_t ago_us = (uint64_t)seconds * 1000000;
-    if (seconds != UINT32_MAX && ago_us < now_us && now_us - ago_us > h->since_us)
-        h->since_us = now_us - ago_us;
-    return 0;
+    struct muc_presence_history h = {.stanzas = muc_history_number(history, "maxstanzas"),
+                                     .chars = muc_history_number(history, "maxchars")};
+
+    if (since.size > 0 && xmpp_time_parse(since, &h.since_us) < 0) {
+        strbuf_printf(&in_utc, "%.*sZ", SPAN_ARG(since));
+        if (xmpp_time_parse(strbuf_span(&in_utc), &h.since_us) < 0)
+            h.since_us = 0;
+    }
+    if (seconds != UINT32_MAX && ago_us < now_us && now_us - ago_us > h.since_us)
+        h.since_us = now_us - ago_us;
+    return h;
 }
 
-int muc_presence_parse(const struct stanza *presence, struct arena *arena, uint64_t now_us,
-                       struct muc_presence_join *ret_join)
+struct muc_presence_join muc_presence_parse(const struct stanza *presence, struct arena *arena,
+                                            uint64_t now_us)
 {
     struct muc_presence_join join = {.password = SPAN_NONE,
                                      .history = {.stanzas = UINT32_MAX, .chars = UINT32_MAX}};
@@ -51,15 +55,13 @@ int muc_presence_parse(const struct stanza *presence, struct arena *arena, uint6
     if (x) {
         const struct xml_node *password = xml_node_child(x, "password", XMPP_NS_MUC);
         const struct xml_node *history = xml_node_child(x, "history", XMPP_NS_MUC);
-        const int rc = history ? muc_history_parse(history, now_us, &join.history) : 0;
-        if (rc < 0)
-            return rc;
+        if (history)
+            join.history = muc_history_parse(history, now_us);
         join.is_joining = true;
         join.is_existing = xml_node_child(x, "existing", "urn:presenced:inbox:0") != NULL;
         join.password = password ? xml_node_text(password, arena) : SPAN_NONE;
     }
-    *ret_join = join;
-    return 0;
+    return join;
 }
 
 bool muc_presence_is_nick(struct span nick)

@@ -21,10 +21,9 @@ struct muc_presence_join {
     struct muc_presence_history history;
 };
 
-/* Parses an available presence to room/nick. Returns 0; or ERR_PROTOCOL (bad-request) for an
- * invalid number or time. */
-int muc_presence_parse(const struct stanza *presence, struct arena *arena, uint64_t now_us,
-                       struct muc_presence_join *ret_join);
+/* Parses an available presence to room/nick. An invalid limit of the history is ignored. */
+struct muc_presence_join muc_presence_parse(const struct stanza *presence, struct arena *arena,
+                                            uint64_t now_us);
 
 /* Removes elements that only a room may send or that were meant only for the room: both kinds
  * of `<x/>` and `<occupant-id/>`. Also for messages. Returns how many. */

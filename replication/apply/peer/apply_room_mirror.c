@@ -394,11 +394,18 @@ static void mirror_occupant(struct apply *a, struct apply_room_row *room,
         apply_occupant_notify(a, room, STORE__FEED_ROW__KIND__ROOM_OCCUPANT, &event);
 }
 
+enum { MIRROR_AVATAR_HASH_MAX = 128 };
+
 static void mirror_event(struct apply *a, struct apply_room_row *room,
                          const Peering__RoomUpdate *update)
 {
     if (read_peer_room_states_archiving(update))
         room->row->is_archiving_inverted = update->is_archiving_inverted;
+    if (read_peer_room_states_archiving(update) && apply_has_level(a, LEVEL_MIRROR_AVATARS)) {
+        room->row->avatar_hashes = UNCONST(&update->avatar_hash);
+        room->row->n_avatar_hashes =
+            update->avatar_hash[0] && strlen(update->avatar_hash) <= MIRROR_AVATAR_HASH_MAX;
+    }
     if (update->kind == PEERING__ROOM_UPDATE__KIND__PRESENT ||
         update->kind == PEERING__ROOM_UPDATE__KIND__OCCUPANT) {
         mirror_occupant(a, room, update);

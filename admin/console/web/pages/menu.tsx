@@ -12,6 +12,7 @@ import { Announcements } from "./announcements";
 import { Audit } from "./audit";
 import { Backups } from "./backups";
 import { Calendars } from "./calendar";
+import { CapturePage } from "./capture";
 import { Checks, Expiries, Logs } from "./checks";
 import { Compliance } from "./compliance";
 import { ContactGroups } from "./contact_groups";
@@ -143,6 +144,7 @@ function fullMenu(cluster: string): Group[] {
           page("checks", t("Checks"), Checks),
           page("expiry", t("Expiry dates"), Expiries),
           page("logs", t("Logs"), Logs, "DiagService_ListLogs"),
+          page("capture", t("Capture"), CapturePage, "CaptureService_Get"),
         ),
         entry(t("Jobs"), page("jobs", t("Jobs"), Jobs)),
         entry(t("Backups"), page("backups", t("Backups"), Backups)),

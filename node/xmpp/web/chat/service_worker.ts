@@ -42,18 +42,19 @@ async function openPages(): Promise<Page[]> {
 async function showPush({ type, sender = "", text = "New message" }: Push): Promise<void> {
   const pages = await openPages();
   if (pages.some(({ focused }) => focused)) return;
-  const [jid, isCall] = [bare(sender), type === "call"];
+  const [jid, isCall, isMissed] = [bare(sender), type === "call", type === "missed-call"];
   const isRoom = type === "room" || type === "mention";
   // The page lists invitations and contact requests by itself.
   const hasConversation =
-    jid.includes("@") && (isRoom || isCall || (type === "message" && !resourceOf(sender)));
+    jid.includes("@") &&
+    (isRoom || isCall || isMissed || (type === "message" && !resourceOf(sender)));
   const data: Target = {
     isCall,
     address: hasConversation ? { jid, kind: isRoom ? "room" : "chat" } : undefined,
   };
   const options = {
     body: sender && text,
-    tag: isCall ? "call" : jid || "push",
+    tag: isCall || isMissed ? "call" : jid || "push",
     data,
     icon: "icon.png",
     renotify: true,

@@ -71,7 +71,8 @@ struct first_case {
     {                                                                                          \
         ("" literal ""), sizeof(literal) - 1                                                   \
     }
-#define BAD SASL_CONDITION_MALFORMED_REQUEST, NULL, NULL
+#define UNUSABLE SASL_CONDITION_INVALID_MECHANISM, NULL, NULL
+#define BAD      SASL_CONDITION_MALFORMED_REQUEST, NULL, NULL
 static const struct first_case first_cases[] = {
     {"no binding", TEXT("n,,n=u,r=x"), NOTHING, 0, "u", ""},
     {"n though -PLUS was offered", TEXT("n,,n=u,r=x"), PLUS_OFFERED, 0, "u", ""},
@@ -83,13 +84,13 @@ static const struct first_case first_cases[] = {
     {"tls-server-end-point", TEXT("p=tls-server-end-point,,n=u,r=x"), PLUS_USED, 0, "u", ""},
     {"Unicode name", TEXT("n,,n=\303\244,r=x"), NOTHING, 0, "\303\244", ""},
 
-    {"y though -PLUS was offered", TEXT("y,,n=u,r=x"), PLUS_OFFERED, BAD},
+    {"y though -PLUS was offered", TEXT("y,,n=u,r=x"), PLUS_OFFERED, UNUSABLE},
     {"y with -PLUS", TEXT("y,,n=u,r=x"), PLUS_USED, BAD},
     {"n with -PLUS", TEXT("n,,n=u,r=x"), PLUS_USED, BAD},
     {"p without -PLUS", TEXT("p=tls-exporter,,n=u,r=x"), PLUS_OFFERED, BAD},
     {"p, nothing offered", TEXT("p=tls-exporter,,n=u,r=x"), NOTHING, BAD},
-    {"tls-unique", TEXT("p=tls-unique,,n=u,r=x"), PLUS_USED, BAD},
-    {"empty binding name", TEXT("p=,,n=u,r=x"), PLUS_USED, BAD},
+    {"tls-unique", TEXT("p=tls-unique,,n=u,r=x"), PLUS_USED, UNUSABLE},
+    {"empty binding name", TEXT("p=,,n=u,r=x"), PLUS_USED, UNUSABLE},
     {"p alone", TEXT("p,,n=u,r=x"), PLUS_USED, BAD},
     {"empty", TEXT(""), NOTHING, BAD},
     {"flag alone", TEXT("n"), NOTHING, BAD},

@@ -60,23 +60,25 @@ static int enum_faults(const ProtobufCEnumDescriptor *type, int level)
 }
 
 /* outer: the level that a command already has if it contains this message. */
-static int message_faults(const ProtobufCMessageDescriptor *type, uint32_t body, int outer)
+static int message_faults(const ProtobufCMessageDescriptor *type, uint32_t body, int outer,
+                          bool is_from_peer)
 {
     int faults = 0;
+    is_from_peer = is_from_peer || strstr(type->name, ".peering.");
     for (unsigned i = 0; i < type->n_fields; i++) {
         const ProtobufCFieldDescriptor *field = &type->fields[i];
         const uint32_t in = body ? body : field->id;
         const int own = listed_level(type->name, field->name);
         const int level = MAX(own, outer);
-        const bool is_passed_on = own >= 5 && strstr(type->name, ".peering.");
+        const bool is_passed_on = own >= 5 && is_from_peer;
         if (own > outer && has_rule(in, type, field->name, own) == is_passed_on) {
-            print_error("command_level.c must have %s rule for %s.%s\n",
-                        is_passed_on ? "no" : "a", type->name, field->name);
+            print_error("command_level.c must have %s rule for %s.%s in body %u\n",
+                        is_passed_on ? "no" : "a", type->name, field->name, in);
             faults++;
         }
         faults += own < 0 || own > COMMAND_LEVEL;
         if (field->type == PROTOBUF_C_TYPE_MESSAGE)
-            faults += message_faults(field->descriptor, in, level);
+            faults += message_faults(field->descriptor, in, level, is_from_peer);
         if (field->type == PROTOBUF_C_TYPE_ENUM)
             faults += enum_faults(field->descriptor, level);
     }
@@ -91,7 +93,7 @@ static void every_field_has_a_level(void **state)
     for (int c; (c = getc(file)) != EOF;)
         strbuf_add_byte(&listed, (char)c);
     (void)fclose(file);
-    assert_int_equal(message_faults(&store__command__descriptor, 0, 0), 0);
+    assert_int_equal(message_faults(&store__command__descriptor, 0, 0, false), 0);
     strbuf_done(&listed);
 }
 

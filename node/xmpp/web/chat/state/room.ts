@@ -246,7 +246,7 @@ export function receiveOccupant(room: Room, presence: Element): boolean {
   const isOwn =
     codes.includes("110") && (nick === room.nick || room.settle !== undefined || !room.self);
   if (type === "error") room.settle?.(presence);
-  if (type === "error" || room.phase === "out") return false;
+  if (type === "error" || room.phase === "out" || !nick) return false;
   changed();
   if (type === "unavailable") {
     room.occupants.delete(nick);

@@ -14,35 +14,35 @@ enum { NOW_S = 1795377600 }; /* 2026-11-22T20:00:00Z */
 struct join_case {
     const char *name;
     const char *in;
-    int rc;
     bool is_joining;
     uint32_t stanzas, chars;
     uint64_t since_s;
 };
 static const struct join_case joins[] = {
-    {"groupchat 1.0", "<presence to='r@c/n'/>", 0, false, UINT32_MAX, UINT32_MAX, 0},
-    {"plain", JOIN(""), 0, true, UINT32_MAX, UINT32_MAX, 0},
-    {"nothing old", JOIN("<history maxstanzas='0'/>"), 0, true, 0, UINT32_MAX, 0},
-    {"few chars", JOIN("<history maxchars='65000'/>"), 0, true, UINT32_MAX, 65000, 0},
-    {"a minute", JOIN("<history seconds='60'/>"), 0, true, UINT32_MAX, UINT32_MAX, NOW_S - 60},
-    {"since then", JOIN("<history since='2026-11-22T19:00:00Z'/>"), 0, true, UINT32_MAX,
+    {"groupchat 1.0", "<presence to='r@c/n'/>", false, UINT32_MAX, UINT32_MAX, 0},
+    {"plain", JOIN(""), true, UINT32_MAX, UINT32_MAX, 0},
+    {"nothing old", JOIN("<history maxstanzas='0'/>"), true, 0, UINT32_MAX, 0},
+    {"few chars", JOIN("<history maxchars='65000'/>"), true, UINT32_MAX, 65000, 0},
+    {"a minute", JOIN("<history seconds='60'/>"), true, UINT32_MAX, UINT32_MAX, NOW_S - 60},
+    {"since then", JOIN("<history since='2026-11-22T19:00:00Z'/>"), true, UINT32_MAX,
      UINT32_MAX, NOW_S - 3600},
-    {"the later of both", JOIN("<history since='2026-11-22T19:00:00Z' seconds='7200'/>"), 0,
-     true, UINT32_MAX, UINT32_MAX, NOW_S - 3600},
-    {"more seconds than there were", JOIN("<history seconds='4000000000'/>"), 0, true,
-     UINT32_MAX, UINT32_MAX, 0},
-    {"no number", JOIN("<history maxstanzas='few'/>"), ERR_PROTOCOL, false, 0, 0, 0},
-    {"negative", JOIN("<history seconds='-1'/>"), ERR_PROTOCOL, false, 0, 0, 0},
-    {"no time", JOIN("<history since='yesterday'/>"), ERR_PROTOCOL, false, 0, 0, 0},
+    {"the later of both", JOIN("<history since='2026-11-22T19:00:00Z' seconds='7200'/>"), true,
+     UINT32_MAX, UINT32_MAX, NOW_S - 3600},
+    {"more seconds than there were", JOIN("<history seconds='4000000000'/>"), true, UINT32_MAX,
+     UINT32_MAX, 0},
+    {"no number", JOIN("<history maxstanzas='few'/>"), true, UINT32_MAX, UINT32_MAX, 0},
+    {"negative", JOIN("<history seconds='-1'/>"), true, UINT32_MAX, UINT32_MAX, 0},
+    {"no time", JOIN("<history since='yesterday'/>"), true, UINT32_MAX, UINT32_MAX, 0},
+    {"no zone", JOIN("<history since='2026-11-22T19:00:00.000000'/>"), true, UINT32_MAX,
+     UINT32_MAX, NOW_S - 3600},
 };
 
 static void join_case_holds(void **state)
 {
     const struct join_case *t = *state;
     struct arena a = {0};
-    struct muc_presence_join join = {0};
     const struct stanza s = xml_text_stanza(&a, t->in);
-    assert_int_equal(muc_presence_parse(&s, &a, NOW_S * 1000000ULL, &join), t->rc);
+    const struct muc_presence_join join = muc_presence_parse(&s, &a, NOW_S * 1000000ULL);
     assert_int_equal(join.is_joining, t->is_joining);
     assert_int_equal(join.history.stanzas, t->stanzas);
     assert_int_equal(join.history.chars, t->chars);
@@ -55,9 +55,8 @@ static void reads_the_password(void **state)
 {
     (void)state;
     struct arena a = {0};
-    struct muc_presence_join join = {0};
     const struct stanza s = xml_text_stanza(&a, JOIN("<password>cauldron</password>"));
-    assert_int_equal(muc_presence_parse(&s, &a, 0, &join), 0);
+    const struct muc_presence_join join = muc_presence_parse(&s, &a, 0);
     assert_true(span_is(join.password, "cauldron"));
     arena_done(&a);
 }

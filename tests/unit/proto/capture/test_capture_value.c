@@ -1,0 +1,134 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "tests/support/unit.h"
+
+#include "base/util/cleanup.h"
+#include "proto/capture/capture_sip.h"
+#include "proto/capture/capture_value.h"
+
+static bool is_user(struct span name, const void *arg)
+{
+    (void)arg;
+    return span_is(name, "alice") || span_is(name, "service");
+}
+
+static bool is_domain(struct span host, const void *arg)
+{
+    (void)arg;
+    return span_is(host, "im.test");
+}
+
+static const struct capture_value_rules rules = {{1}, is_user, is_domain, NULL};
+
+/* Compares with "#" in the place of each hash. */
+static void assert_shape(const char *text, const char *shape)
+{
+    CLEANUP(strbuf_done) struct strbuf found = {0};
+
+    for (const char *at = text; *at; at++) {
+        strbuf_add_byte(&found, (char)*at);
+        if (*at == '-' && strspn(at + 1, "0123456789abcdef") >= 8) {
+            strbuf_add_byte(&found, '#');
+            at += 8;
+        }
+    }
+    assert_string_equal(strbuf_span(&found).ptr, shape);
+}
+
+static void each_kind_keeps_only_its_form(void **state)
+{
+    static const struct {
+        enum capture_value_kind kind;
+        const char *value, *shape;
+    } rows[] = {
+        {CAPTURE_VALUE_OTHER, "secret", "x"},
+        {CAPTURE_VALUE_OTHER, "", ""},
+        {CAPTURE_VALUE_CONSTANT, "Jabber/14.2 (of Alice)", "Jabber/14.2"},
+        {CAPTURE_VALUE_NUMBER, "14.0.1", "14.0.1"},
+        {CAPTURE_VALUE_NUMBER, "1 word", "x"},
+        {CAPTURE_VALUE_NAMESPACE, "\"urn:cisco:epas:soap/login\"", "urn:cisco:epas:soap/login"},
+        {CAPTURE_VALUE_NAMESPACE, "project", "x"},
+        {CAPTURE_VALUE_HOST, "IM.test:8443", "domain-#.example:8443"},
+        {CAPTURE_VALUE_HOST, "[2001:db8::1]:5060", "host-#.example:5060"},
+        {CAPTURE_VALUE_HOST, "2001:db8::1", "host-#.example"},
+        {CAPTURE_VALUE_ADDRESS, "r@conference.im.test/a@b",
+         "name-#@conference.domain-#.example/name-#"},
+        {CAPTURE_VALUE_ADDRESS, "other.test", "host-#.example"},
+        {CAPTURE_VALUE_USER, "alice", "name-#"},
+        {CAPTURE_VALUE_URL, "https://u:p@h.test/user/bob?a=b#token=c",
+         "https://host-#.example/user/name-#?a=x#token=x"},
+        {CAPTURE_VALUE_URL, "mailto:alice@im.test", "x"},
+    };
+    (void)state;
+
+    for (size_t i = 0; i < COUNT_OF(rows); i++) {
+        CLEANUP(strbuf_done) struct strbuf out = {0};
+        capture_value_add(&out, &rules, rows[i].kind, span_text(rows[i].value));
+        assert_shape(strbuf_span(&out).ptr, rows[i].shape);
+    }
+}
+
+static void a_path_keeps_its_fixed_segments(void **state)
+{
+    static const char *const rows[][2] = {
+        {"/EPASSoap/service/v80", "/EPASSoap/service/v80"},
+        {"/cucm-uds/user/bob/devices/CSFbob/", "/cucm-uds/user/name-#/devices/name-#/"},
+        {"/cucm-uds/user/user/devices", "/cucm-uds/user/name-#/devices"},
+        {"/photos/alice.jpg", "/photos/name-#"},
+        {"/a/0a1b2c3d4e", "/a/name-#"},
+        {"/SPDefault.cnf.xml", "/SPDefault.cnf.xml"},
+        {"/CSFbob.cnf.xml.sgn", "/CSFname-#.cnf.xml.sgn"},
+        {"/upload/slot/plan.pdf", "/upload/x"},
+        {"/%ff", "/name-#"},
+    };
+    (void)state;
+
+    for (size_t i = 0; i < COUNT_OF(rows); i++) {
+        CLEANUP(strbuf_done) struct strbuf out = {0};
+        (void)capture_value_add_path(&out, &rules, span_text(rows[i][0]));
+        assert_shape(out.data, rows[i][1]);
+    }
+}
+
+static void a_name_has_one_replacement_for_each_key(void **state)
+{
+    CLEANUP(strbuf_done) struct strbuf id = {0}, address = {0}, other = {0};
+    const struct capture_value_rules other_rules = {{2}, is_user, is_domain, NULL};
+    (void)state;
+
+    capture_value_add(&id, &rules, CAPTURE_VALUE_USER, SPAN("ALICE"));
+    capture_value_add(&address, &rules, CAPTURE_VALUE_ADDRESS, SPAN("alice@im.test"));
+    capture_value_add(&other, &other_rules, CAPTURE_VALUE_USER, SPAN("alice"));
+    assert_true(span_has_prefix(strbuf_span(&address), strbuf_span(&id)));
+    assert_string_not_equal(id.data, other.data);
+}
+
+static void a_sip_message_keeps_its_structure(void **state)
+{
+    const struct span message =
+        SPAN("MESSAGE sip:bob@im.test;transport=tls SIP/2.0\r\n"
+             "v: SIP/2.0/TLS 192.0.2.1:5061;branch=z9hG4bK1;rport\r\n"
+             "From: \"A, <b>\" <sip:alice@im.test>;tag=1\r\nCSeq: 2 MESSAGE\r\n"
+             "Authorization: Digest response=\"1\",\r\n nonce: 2\r\n\r\nHello");
+    CLEANUP(arena_done) struct arena arena = {0};
+    Admin__CaptureRecord record = ADMIN__CAPTURE_RECORD__INIT;
+    (void)state;
+
+    capture_sip_record(&rules, message, &arena, &record);
+    assert_shape(record.text, "MESSAGE sip:name-#@domain-#.example;transport=tls SIP/2.0\n"
+                              "Via: SIP/2.0/TLS host-#.example:5061;branch=id-#;rport\n"
+                              "From: <sip:name-#@domain-#.example>;tag=id-#\n"
+                              "CSeq: 2 MESSAGE\nAuthorization: x\n\nx");
+    assert_string_equal(record.name, "MESSAGE");
+    assert_true(span_is(capture_sip_client(message, true), "alice@im.test"));
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(each_kind_keeps_only_its_form),
+        cmocka_unit_test(a_path_keeps_its_fixed_segments),
+        cmocka_unit_test(a_name_has_one_replacement_for_each_key),
+        cmocka_unit_test(a_sip_message_keeps_its_structure),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
