@@ -39,6 +39,7 @@
 #include "admin/system/admin_status.h"
 #include "admin/system/authority_module.h"
 #include "admin/system/capacity_alarm.h"
+#include "admin/system/check_deployment.h"
 #include "admin/system/check_monitor.h"
 #include "admin/system/check_values.h"
 #include "admin/system/diag_module.h"
@@ -127,6 +128,7 @@ static const struct services_module *const modules[] = {
     &admin_probe_module,
     &audit_trail_module,
     &check_values_module,
+    &check_deployment_module,
     &access_credential_module,
     &access_leaver_module,
     &credential_copy_module,

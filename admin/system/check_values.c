@@ -93,6 +93,7 @@ static void values_check_recommended(struct check_report *report)
         CLEANUP(strbuf_done) struct strbuf fix = {0};
         if (values_are_met(row, &settings) || (row->is_for_im && !has_im))
             continue;
+        /* The console's checklist takes the name and the value from this text. */
         strbuf_printf(&fix, "presencectl setting set %s %s; setting recommend applies all",
                       row->setting, row->value);
         check_report_note(report, row->check, fix.data, row->risk);

@@ -7,8 +7,9 @@
 
 #include "base/util/macros.h"
 
-/* Its notes may describe an owner's choice, so `check --strict` accepts them. */
-#define CHECK_FAMILY_ROOMS "rooms"
+/* Their notes may describe a deliberate choice, so `check --strict` accepts them. */
+#define CHECK_FAMILY_ROOMS      "rooms"
+#define CHECK_FAMILY_DEPLOYMENT "deployment"
 
 enum {
     CHECK_FAMILY_LOCAL_S = 60,   /* reads only the node's own memory and files */
@@ -56,6 +57,8 @@ static inline const struct check_family *check_family_at(size_t n)
          CHECK_FAMILY_REMOTE_S},
         {"recommended", "Values that differ from those of setup --recommended", true,
          CHECK_FAMILY_REMOTE_S},
+        {CHECK_FAMILY_DEPLOYMENT, "LDAP templates, the web client and phone presence", true,
+         CHECK_FAMILY_SCAN_S},
         {"auth", "SASL mechanisms that lock users out; OAuth", true, CHECK_FAMILY_SCAN_S},
         {"ldap", "LDAP servers, syncs and their schedules", false, CHECK_FAMILY_REMOTE_S},
         {"scim", "SCIM sources that wait for confirmation", true, CHECK_FAMILY_LOCAL_S},

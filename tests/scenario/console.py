@@ -140,8 +140,11 @@ def deployment_by_the_console_alone():
         step(central, "directory.im_address_scheme", "Edit", {"Value": "directory-uri"})
         step(central, "domain", "Add", {"Name": CORP})
         step(telephony, "oauth.enabled", "Edit", {"Value": "true"})
-        step(telephony, "ucservice", "Add", {"Name": "n1", "Host": site.central.address})
-        step(telephony, "profile", "Add", {"Name": "central", "IM primary": "n1"})
+        service = "[data-step=ucservice]"
+        act(telephony, service, "Add", {"Name": "n1", "Host": site.central.address})
+        telephony.see(f"{service} .badge", "Not tested")  # until a profile uses it
+        step(telephony, "profile", "Add", {"Name": "central"})
+        telephony.see(f"{service} .badge", "Done")
         for page in (central, telephony):
             step(page, "template", "Add", {"Name": "all"})
             step(
@@ -155,14 +158,14 @@ def deployment_by_the_console_alone():
                     "Bind DN": MANAGER_DN,
                     "Bind password": MANAGER_PASSWORD,
                     "Search base": PEOPLE,
-                    "Feature group template": "all",
                 },
             )
             act(page, "[data-step=sync]", "Sync")
             step(page, "ldapauth", "Edit", {"Enabled": True})
-        step(
+        step(telephony, "oauthclient", "Add")
+        act(
             telephony,
-            "oauthclient",
+            "[data-step=oauthclient]",
             "Add",
             {"Name": tokens.CLIENT_ID, "Redirect URIs": tokens.REDIRECT_URI},
         )
@@ -182,6 +185,7 @@ def deployment_by_the_console_alone():
         )
         for page in (central, telephony):
             page.see("[data-step=sync]", "1 created")
+            step(page, "recommended", "Apply")
             page.gone(".badge", "To do")
         site.expect_working()
         inspect(central, "deployment-done")
@@ -288,8 +292,14 @@ def users_sessions_and_bulk_jobs():
         page.press("main", "Report")
         page.see(f"dialog {row('4')}", MARKUP)
         page.press("dialog", "Close")
-        act(page, "main", "Update users", {"Where": "name=car*", "Department": "Sales"})
-        page.see(".progress", "0 created, 1 updated")
+        page.click("main a:text('Select users to update')")
+        page.fill("main", {f"Select carol@{DOMAIN}": True})
+        page.press("main", "Update users")
+        page.fill("dialog", {"Department": "Sales"})
+        page.press("dialog", "Next")
+        page.press("dialog", "Change users: 1")
+        page.see("dialog", "0 created, 1 updated")
+        page.press("dialog", "Close")
         carol = ctl_json(node(), "enduser", "show", "carol")
         expect((carol["lastName"], carol["department"]) == ("한;글", "Sales"), carol)
         bob = signed_in(node(), "bob", "&lt;b&gt;desk")

@@ -264,6 +264,10 @@ def teams_and_rooms():
         act(page, header("Options"), "Edit", {"Room subject": MARKUP, "Password": "open sesame"})
         page.see("dd", MARKUP)
         act(page, "main", "Remove password")
+        limit = "Only moderators may mention everybody or a team"
+        page.see(f"dt:text('{limit}') + dd", "No")
+        act(page, header("Options"), "Edit", {limit: True})
+        page.see(f"dt:text('{limit}') + dd", "Yes")
         bob = signed_in(node(1), "bob")
         muc = "<x xmlns='http://jabber.org/protocol/muc'/>"
         bob.send(f"<presence to='{room}/bob'>{muc}</presence>")

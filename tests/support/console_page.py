@@ -52,11 +52,28 @@ def header(title):
     return f"{section(title)} > header"
 
 
-def inspect(page, name):
+def inspect(page, name, is_strict=False):
     if folder := os.environ.get("CONSOLE_SCREENSHOTS"):
         page.screenshot(f"{folder}/{re.sub(r'[^a-z0-9-]', '-', name)}.png")
-    violations = page.axe()
+    violations = page.axe(is_strict)
     expect(not violations, name, violations)
+
+
+def variants(page):
+    """Switches to Korean and dark, and back to English and light. Yields the language."""
+    for language, scheme in (("ko", "dark"), ("en", "light")):
+        page.choose("header.top select", language)
+        page.scheme(scheme)
+        yield language
+
+
+def inspect_widths(page, name):
+    """On a phone and on a desktop. Minor findings count too."""
+    for width in (375, 1360):
+        page.resize(width, 1600)
+        inspect(page, f"{name}-{width}", is_strict=True)
+        overflow = page.evaluate("document.documentElement.scrollWidth - innerWidth")
+        expect(overflow <= 0, name, "is too wide by", overflow)
 
 
 def log_in(page, user, password):

@@ -86,7 +86,8 @@ static int cli_check_run(struct cli_command *command)
         const char *family = answer->findings[i]->family;
         note_count += answer->findings[i]->is_note &&
                       strcmp(family, SETUP_VALUES_RECOMMENDED_FAMILY) != 0 &&
-                      strcmp(family, CHECK_FAMILY_ROOMS) != 0;
+                      strcmp(family, CHECK_FAMILY_ROOMS) != 0 &&
+                      strcmp(family, CHECK_FAMILY_DEPLOYMENT) != 0;
     }
     if (!cli_command_print(command, answer)) {
         check_print(command, answer);

@@ -132,7 +132,9 @@ function Pages({ live }: { live: Live }) {
           </nav>
         )}
         <StaleNotice live={live} />
-        {path !== "checks" && <ProblemNotices findings={problemsOf(problems, [path])} />}
+        {!["checks", "deployment"].includes(path) && (
+          <ProblemNotices findings={problemsOf(problems, [path])} />
+        )}
         {page ? (
           <Problems.Provider value={problems}>
             <ActionHost>

@@ -229,7 +229,10 @@ export async function call<Id extends OperationId>(
     init.headers = { "content-type": "application/json" };
     init.body = JSON.stringify(body ?? Object.fromEntries(rest));
   } else if (rest.size) {
-    path += `?${[...rest].map(([key, value]) => `${key}=${encodeURIComponent(String(value))}`).join("&")}`;
+    const query = [...rest].flatMap(([key, value]) =>
+      [value].flat().map((one) => `${key}=${encodeURIComponent(String(one))}`),
+    );
+    path += `?${query.join("&")}`;
   }
   return (await (await request(path, init)).json()) as Reply<Id>;
 }

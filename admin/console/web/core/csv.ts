@@ -144,13 +144,24 @@ export async function uploadCsv(
       ? header.filter((cell, i) => cell && !fields[i]).slice(0, 512)
       : [],
   };
+  return sendRows(id, columns, rows.map(convert), first, progress);
+}
+
+/** Starts a bulk job in as many parts as the rows need. `first` has the job's options. */
+export async function sendRows(
+  id: UploadId,
+  columns: string[],
+  rows: Row[],
+  first: BulkRowsRequestInput,
+  progress: (sent: number, total: number) => void,
+): Promise<Job> {
   const size = Math.floor(PART_CELLS / columns.length);
   let job: Job | undefined;
   for (let at = 0; !job || at < rows.length; at += size) {
     progress(at, rows.length);
     const part: BulkRowsRequestInput = {
       columns,
-      rows: rows.slice(at, at + size).map(convert),
+      rows: rows.slice(at, at + size),
       more: at + size < rows.length,
     };
     job = await call(id, { ...part, ...(job ? { job: job.name } : first) });

@@ -71,7 +71,11 @@ export function Files() {
           [t("Uploader"), ({ uploader }) => uploader],
           [t("Sent to"), ({ sentTo }) => sentTo],
           [t("Size"), ({ size }) => (Number(size) ? formatSize(size) : "")],
-          [t("Uploaded"), ({ uploadedUs }) => formatTime(uploadedUs)],
+          [
+            t("Uploaded"),
+            ({ uploadedUs }) => <time>{formatTime(uploadedUs)}</time>,
+            "uploadedUs",
+          ],
           [t("State"), ({ state }) => enumLabel(state)],
         ]}
         empty={t("No files.")}

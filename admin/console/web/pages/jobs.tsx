@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-import { call, callAll, kindOf, Problem, type Schema, type Values } from "../core/api";
-import { snakeCase, uploadCsv, type UploadId } from "../core/csv";
+import { call, callAll, kindOf, type Schema } from "../core/api";
+import { uploadCsv, type UploadId } from "../core/csv";
 import { download } from "../core/download";
 import { formatCount, t, translate } from "../core/i18n";
 import { href } from "../core/links";
@@ -82,72 +82,6 @@ export function showJob({ name }: Job) {
   return <JobState name={name} />;
 }
 
-function BulkUpdate() {
-  const { fields } = kindOf("enduser");
-  const settable = [
-    "homeCluster",
-    "imEnabled",
-    "disabled",
-    "serviceProfile",
-    "presenceServer",
-    "department",
-  ];
-  const ask: Record<string, Schema> = {
-    where: {
-      type: "array",
-      description: "FIELD=PATTERN or FIELD!=PATTERN, such as department=Sales or name=*",
-      "x-required": true,
-    },
-    // A check box could not tell "off" from "leave unchanged".
-    ...Object.fromEntries(
-      settable.map((field) => [
-        field,
-        fields[field]?.type === "boolean"
-          ? { enum: ["true", "false"] }
-          : { ...fields[field], default: undefined, "x-section": undefined },
-      ]),
-    ),
-    dryRun: { type: "boolean" },
-  };
-  const submit = ({
-    where,
-    dryRun,
-    ...edited
-  }: { where: string[]; dryRun?: boolean } & Values) => {
-    const conditions = where.map((text) => {
-      const [, field, negate, pattern] = /^(\w+)(!?)=(.*)$/.exec(text) ?? [];
-      if (!field) throw new Problem(400, t("{0} is not FIELD=PATTERN.", text));
-      return { field, pattern, negate: !!negate };
-    });
-    if (!conditions.length) throw new Problem(400, t("{0} is not FIELD=PATTERN.", '""'));
-    const values = Object.entries(edited)
-      .filter(([, value]) => value !== undefined)
-      .map(
-        ([field, value]) =>
-          [
-            snakeCase(field),
-            fields[field]?.type === "boolean" ? value === "true" : value,
-          ] as const,
-      );
-    return call("BulkService_UpdateUsers", {
-      where: conditions,
-      dryRun,
-      values: Object.fromEntries(values),
-      fields: values.map(([field]) => field),
-    });
-  };
-  return (
-    <Action
-      id="BulkService_UpdateUsers"
-      name={t("Update users")}
-      ask={ask}
-      submit={submit}
-      result={showJob}
-      text={t("Only the fields that you fill in are changed.")}
-    />
-  );
-}
-
 interface UploadProps {
   id: UploadId;
   name: string;
@@ -225,6 +159,7 @@ export function Jobs({ live }: { live: Live }) {
   );
   const tools = (
     <>
+      <a href={href("users")}>{t("Select users to update")}</a>
       <InsertUsers />
       {live.kind === "central" && (
         <Upload
@@ -233,7 +168,6 @@ export function Jobs({ live }: { live: Live }) {
           columns="User ID, User Domain, Contact ID, Contact Domain, Nickname, Group Name"
         />
       )}
-      <BulkUpdate />
       <Upload
         id="BulkService_UpdateListedUsers"
         name={t("Update from a file")}

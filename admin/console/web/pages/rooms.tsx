@@ -31,6 +31,10 @@ function optionFields(): Record<string, Schema> {
     nonAnonymous: { title: t("Addresses are visible") },
     presenceBroadcast: { title: t("Visible roles") },
     largeAbove: { title: t("Only moderators are visible above") },
+    limitMentions: {
+      title: t("Only moderators may mention everybody or a team"),
+      description: "",
+    },
     privateMessages: {
       "x-choices": ["anyone", "participants", "moderators", "none"],
       "x-required": true,

@@ -54,14 +54,16 @@ async function previewSetting(setting: string, value: string): Promise<string> {
 
 export function EditSetting({
   setting: { name, currentName, value, range, help, isSecret },
+  button = t("Edit"),
 }: {
   setting: Setting;
+  button?: string;
 }) {
   const units = unitsOfRange(range);
   const amount = units ? parseAmount(value, units) : NaN;
   const common = {
     id: "SettingService_Set",
-    name: t("Edit"),
+    name: button,
     subject: currentName,
     text: help,
   } as const;

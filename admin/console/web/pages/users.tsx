@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 import { useState } from "preact/hooks";
-import { call, kindOf, ROLES, type Schema } from "../core/api";
+import { call, kindOf, may, ROLES, type Schema } from "../core/api";
 import { formatTime, t } from "../core/i18n";
 import { href } from "../core/links";
-import { POLL } from "../core/live";
+import { POLL, type Live } from "../core/live";
 import type { EndUser, EndUserInput, ListUsersRequestInput } from "../core/messages";
 import { Action } from "../ui/action";
 import { writableFields } from "../ui/object";
@@ -11,6 +11,7 @@ import { PagedTable } from "../ui/table";
 import { Badge, Search, Section, Select, UserLink } from "../ui/widgets";
 import { InsertUsers } from "./jobs";
 import { NoUserFound } from "./logins";
+import { SelectionTools } from "./user_selection";
 
 const SORTS = new Map([
   ["user", "address"],
@@ -80,7 +81,9 @@ function AddUser() {
   );
 }
 
-export function Users({ argument }: { argument: string }) {
+export function Users({ argument, live }: { argument: string; live: Live }) {
+  const [keys, setKeys] = useState<ReadonlySet<string>>(new Set());
+  const selection = may("BulkService_UpdateListedUsers") ? { keys, set: setKeys } : undefined;
   const [filter, setFilter] = useState<ListUsersRequestInput>({
     search: argument,
     state: "",
@@ -127,7 +130,15 @@ export function Users({ argument }: { argument: string }) {
           ]}
         />
       </div>
+      {selection && (
+        <SelectionTools
+          selection={selection}
+          filter={filter}
+          isCentral={live.kind === "central"}
+        />
+      )}
       <PagedTable
+        selection={selection}
         id="UserService_List"
         values={filter}
         list="users"

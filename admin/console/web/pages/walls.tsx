@@ -69,6 +69,7 @@ export function Walls() {
           <Action
             id="WallService_Add"
             name={t("Add")}
+            subject={t("Wall")}
             look="primary"
             ask={{ name: {}, team: {}, otherTeam: { title: t("Other team") }, domains: {} }}
             text={t(
@@ -90,7 +91,7 @@ export function Walls() {
           [t("Name"), ({ name }) => name],
           [t("Team"), ({ team }) => team],
           [t("Other side"), otherSide],
-          [t("Since"), ({ sinceUs }) => formatTime(sinceUs)],
+          [t("Since"), ({ sinceUs }) => <time>{formatTime(sinceUs)}</time>, "sinceUs"],
           [t("Peer"), ({ peer }) => peer],
           [t("Renamed teams"), ({ renamed }) => renamed.join(", ")],
         ]}

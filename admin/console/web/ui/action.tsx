@@ -31,6 +31,8 @@ interface ActionProps<Id extends OperationId, Form, Result> {
   subject?: string;
   /** What follows from it. */
   text?: string;
+  /** Shown below the text. */
+  details?: ComponentChildren;
   look?: "primary" | "danger";
   /** The text of the submit button. By default a danger's name, or "Save", or "Confirm" without fields. */
   verb?: string;
@@ -43,8 +45,10 @@ interface ActionProps<Id extends OperationId, Form, Result> {
   initial?: Values;
   /** A warning about the values in the form, if any. */
   warn?: (edited: NoInfer<Form>) => string | false;
-  /** Says what the form's values would remove. Unless that is empty, the user must confirm it. */
+  /** Says what the form's values would remove or change. Unless that is empty, the user must confirm it. */
   preview?: (edited: NoInfer<Form>) => Promise<string>;
+  /** The text of the button that confirms the preview. By default "Continue anyway". */
+  previewVerb?: string;
   /** Replaces the call. It gets only the fields that the user has edited. */
   submit?: (edited: Form, progress: Progress) => Promise<Result>;
   /** Adds a button that tries the form's values without saving them. */
@@ -76,6 +80,7 @@ function ActionForm({
     id,
     name,
     text,
+    details,
     look,
     verb,
     confirm,
@@ -84,6 +89,7 @@ function ActionForm({
     initial = {},
     warn,
     preview,
+    previewVerb,
     submit,
     test,
     result,
@@ -134,6 +140,7 @@ function ActionForm({
       }}
     >
       {text && <p>{text}</p>}
+      {details}
       <Fields
         fields={fields}
         values={{ ...initial, ...edited }}
@@ -186,9 +193,11 @@ function ActionForm({
             type="submit"
             class={shownLoss ? "danger" : (look ?? "primary")}
             disabled={state.isBusy === true || typed !== (confirm ?? "")}
+            // The second click of a double click must not confirm the preview.
+            onClick={(event) => shownLoss && event.detail > 1 && event.preventDefault()}
           >
             {shownLoss
-              ? t("Continue anyway")
+              ? (previewVerb ?? t("Continue anyway"))
               : (verb ?? (look === "danger" ? name : standardVerb))}
           </button>
         </div>

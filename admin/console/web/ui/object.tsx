@@ -86,12 +86,25 @@ async function withTargetTest(kind: Kind, saved: StoredObject): Promise<Values> 
 export function CreateObject({
   kind,
   values,
+  required = [],
   look,
 }: {
   kind: Kind;
   values?: Values;
+  /** Fields that this form requires, although the kind does not. They follow the name. */
+  required?: string[];
   look?: "primary";
 }) {
+  const fields = writableFields(kind, true);
+  const { name = {} } = fields;
+  const first = required.map((key): [string, Schema] => [
+    key,
+    { ...fields[key], "x-required": true, "x-section": name["x-section"] },
+  ]);
+  // A key keeps its first position, and takes its last value.
+  const ask = required.length
+    ? Object.fromEntries([["name", name], ...first, ...Object.entries(fields), ...first])
+    : fields;
   const test = (edited: Values) =>
     testConnection(kind, (edited.name as string | undefined) || "new", {
       ...values,
@@ -106,7 +119,7 @@ export function CreateObject({
       subject={titleOf(kind)}
       look={look}
       submit={save}
-      ask={writableFields(kind, true)}
+      ask={ask}
       values={values}
       initial={values}
       test={kind.test ? test : undefined}

@@ -23,12 +23,20 @@ const LIST_ROWS_MAX = 2000;
 /** A field's name; or a heading, how to render its cell, and the field to sort by if that is not the cell's text. */
 export type Column<T> = (keyof T & string) | [string, (row: T) => ComponentChildren, string?];
 
+/** The rows that the user has checked on any page, by their rowKey. */
+export interface Selection {
+  keys: ReadonlySet<string>;
+  set: (keys: ReadonlySet<string>) => void;
+}
+
 interface TableProps<T> {
   columns: Column<T>[];
   /** Shown in place of a table without rows. It names the next step. */
   empty: ComponentChildren;
   actions?: (row: T) => ComponentChildren;
   rowKey?: (row: T) => string;
+  /** Adds a column of check boxes. It needs rowKey. */
+  selection?: Selection;
 }
 
 interface Order {
@@ -86,7 +94,46 @@ interface GridProps<T> extends Omit<TableProps<T>, "empty"> {
   canSort: (column: Column<T>) => boolean;
 }
 
-function Grid<T>({ rows, columns, actions, rowKey, order, setOrder, canSort }: GridProps<T>) {
+/** Selects or deselects all rows with these keys. */
+function SelectBox({
+  name,
+  keys,
+  selection,
+}: {
+  name: string;
+  keys: string[];
+  selection: Selection;
+}) {
+  const count = keys.filter((key) => selection.keys.has(key)).length;
+  const toggle = (isOn: boolean) => {
+    const next = new Set(selection.keys);
+    for (const key of keys)
+      if (isOn) next.add(key);
+      else next.delete(key);
+    selection.set(next);
+  };
+  return (
+    <input
+      type="checkbox"
+      aria-label={name}
+      checked={count > 0 && count === keys.length}
+      indeterminate={count > 0 && count < keys.length}
+      onChange={(e) => toggle(e.currentTarget.checked)}
+    />
+  );
+}
+
+function Grid<T>({
+  rows,
+  columns,
+  actions,
+  rowKey,
+  selection,
+  order,
+  setOrder,
+  canSort,
+}: GridProps<T>) {
+  const keyOf = (row: T) => rowKey?.(row) ?? "";
   const heading = (column: Column<T>, index: number) => {
     const text = typeof column === "string" ? label(column) : column[0];
     const direction =
@@ -109,6 +156,15 @@ function Grid<T>({ rows, columns, actions, rowKey, order, setOrder, canSort }: G
       <table>
         <thead>
           <tr>
+            {selection && (
+              <th scope="col" class="select">
+                <SelectBox
+                  name={t("Select this page")}
+                  keys={rows.map(keyOf)}
+                  selection={selection}
+                />
+              </th>
+            )}
             {columns.map(heading)}
             {actions && (
               <th scope="col" class="actions">
@@ -120,6 +176,15 @@ function Grid<T>({ rows, columns, actions, rowKey, order, setOrder, canSort }: G
         <tbody>
           {rows.map((row, i) => (
             <tr key={rowKey?.(row) ?? i}>
+              {selection && (
+                <td class="select">
+                  <SelectBox
+                    name={t("Select {0}", keyOf(row))}
+                    keys={[keyOf(row)]}
+                    selection={selection}
+                  />
+                </td>
+              )}
               {columns.map((column) => (
                 <td>{cell(row, column)}</td>
               ))}

@@ -13,7 +13,7 @@ const TYPING_PAUSE_MS = 200;
 
 const TONES: [RegExp, Tone][] = [
   [
-    /^(OK|ok|PASS|VALID|Healthy|Done|Normal|Synchronized|Up to Date|succeeded|passed|free|up|Up)$/,
+    /^(OK|ok|PASS|VALID|Healthy|Normal|Synchronized|Up to Date|succeeded|passed|free|up|Up)$/,
     "good",
   ],
   [/^(DEGRADED|EXPIRING)$/, "warn"],
@@ -22,7 +22,7 @@ const TONES: [RegExp, Tone][] = [
     "bad",
   ],
   [
-    /^(Optional|To do|Local|never|cancelled|queued|running|uploading|waiting|meeting|create|update|info|debug|idle)$/,
+    /^(Local|never|cancelled|queued|running|uploading|waiting|meeting|create|update|info|debug|idle)$/,
     "plain",
   ],
 ];
@@ -35,11 +35,15 @@ export function Badge({ state, tone = toneOf(state) }: { state: string; tone?: T
   return state ? <span class={`badge ${tone}`}>{translate(state)}</span> : null;
 }
 
+/** A hint whose command is for another cluster, where this console's pages do not apply. */
+const ELSEWHERE =
+  /\bon (the (telephony|central) cluster|that (cluster|peer)|(its|the) hub)\b|\b(run|add|remove|update|move) there\b/;
+
 /** The server's hints name commands. This adds a link to the page that does the same; it replaces a command that only lists. */
 export function Hint({ text }: { text: string }) {
   const page = pageOfNoun(/presencectl ([\w-]+)/.exec(text)?.[1] ?? "") ?? "";
   const title = pageTitles.get(page);
-  if (!title) return text ? <small>{text}</small> : null;
+  if (!title || ELSEWHERE.test(text)) return text ? <small>{text}</small> : null;
   const isListing = /^presencectl [\w-]+( (list|show|status))?$/.test(text);
   const isHere = location.hash === href(page);
   return (
