@@ -221,6 +221,7 @@ static const struct setting_list {
     {"pws.callback_networks", setting_is_network, "network; write 10.0.0.0/8 or 192.0.2.1"},
     {"federation.allow", setting_is_domain, "domain; write example.com"},
     {"federation.deny", setting_is_domain, "domain; write example.com"},
+    {"webchat.meeting_url", setting_is_https, "URL; it must start with https://"},
     {"upload.url", setting_is_https, "URL; it must start with https://"},
     {"upload.refused_extensions", setting_is_extension, "extension; write exe or tar.gz"},
     {"contact.", setting_is_uri, "URI; write mailto:admin@example.com"},

@@ -28,6 +28,7 @@ static const struct options_field {
     {.name = "allow_invites", .stored = "is_invite_free"},
     {.name = "max_occupants", .stored = "occupants_max"},
     {.name = "large_above", .stored = "large_above"},
+    {.name = "limit_mentions", .stored = "limits_mentions"},
 };
 enum { OPTIONS_FIELDS = COUNT_OF(options_fields) };
 

@@ -44,14 +44,15 @@ static void push_channel_report(struct push_channel *c, const char *error)
         OBJECT_READ(view, kinds_push_app, strbuf_span(&c->name), &arena, &app) != 1 ||
         app->version != c->version)
         return;
-    if (OBJECT_READ(view, kinds_push_status, span_text(app->uuid), &arena, &stored) != 1)
+    const struct span name = push_provider_status_name(app, c->host.data, &arena);
+    if (OBJECT_READ(view, kinds_push_status, name, &arena, &stored) != 1)
         stored = &status;
     if (strcmp(stored->error, error) == 0)
         return;
     if (error[0])
         log_warn("push: a notification failed", LOG_STR("app", app->name),
                  LOG_STR("why", error));
-    status.name = app->uuid;
+    status.name = arena_text(&arena, name);
     status.error = arena_text(&arena, span_text(error));
     utf8_repair(status.error);
     (void)object_batch_put(&batch, &kinds_push_status, &status, OBJECT_BATCH_PUT);

@@ -26,12 +26,13 @@ enum {
     PUSH_CHANNEL_WAIT_MAX_S = 3600, /* of a Retry-After header */
 };
 
-/* Initialize worker, name and changed; zero the rest. */
+/* Initialize worker, name, host and changed; zero the rest. */
 struct push_channel {
     struct im_worker *worker;
     struct http_client *client;
     void (*changed)(struct push_channel *channel); /* it may be able to send again */
     struct strbuf name;                            /* of the app */
+    struct strbuf host;                            /* Web Push: push_provider_web_host() */
     struct push_target *first, *last;              /* targets waiting to send */
     size_t requests;
     uint64_t version; /* of the app that the bearer token belongs to */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/push/push_select.h"
 
+#include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "cluster/services/directory/directory_profile.h"
 #include "cluster/services/push/push_device.h"
@@ -12,11 +13,15 @@
 #include "node/im/core/user.h"
 #include "node/im/remote/remote_domain.h"
 #include "node/peering/peering_item.h"
+#include "node/xmpp/iq/room_mention.h"
+#include "node/xmpp/pep/pep_batch.h"
 #include "proto/xml/xml_writer.h"
 #include "proto/xmpp/core/xmpp_ns.h"
+#include "proto/xmpp/im/quiet_hours.h"
 #include "replication/read/read.h"
 #include "replication/read/read_archive_id.h"
 #include "replication/read/read_conversation.h"
+#include "replication/read/read_item.h"
 #include "replication/read/read_privacy.h"
 #include "replication/read/read_room.h"
 #include "replication/read/read_wall_room.h"
@@ -33,6 +38,7 @@ struct select_job {
     struct object_batch batch;      /* changes to the devices' rooms */
     const struct xml_node *payload; /* of the message; NULL until a device needs it */
     struct push_content content;
+    struct mention_text mentions; /* read when a device needs them */
     struct span sender;
     Store__RoomRow *room;
 };
@@ -86,8 +92,15 @@ static enum push_content_kind select_room_kind(struct select_job *job, struct sp
         return PUSH_CONTENT_NONE;
     const struct span name = directory_profile_roster_name(
         job->view, directory_profile_visibility(job->view), user, true, &job->arena);
-    if (push_content_mentions(job->payload, user, nick, &job->arena) ||
-        (name.size && push_content_mentions(job->payload, user, name, &job->arena)))
+    const Store__MessageRow *m = job->event->message;
+    struct room_mention who = {.view = job->view,
+                               .room = im_bare(span_text(m->room ? m->to : m->from)),
+                               .user = user,
+                               .nick = nick,
+                               .name = name};
+    if (!job->mentions.message)
+        job->mentions = mention_read(job->payload, &job->arena);
+    if (room_mention_is_in(&who, m, job->event->index, &job->mentions))
         return PUSH_CONTENT_MENTION;
     return span_is(which, "mentions") && !job->content.is_encrypted ? PUSH_CONTENT_NONE
                                                                     : PUSH_CONTENT_ROOM;
@@ -110,6 +123,18 @@ static bool select_is_quiet(const struct select_job *job, struct span user,
     return !job->room || !job->room->config || !read_room_is_group_chat(job->room);
 }
 
+/* A browser's page may be closed, so the server keeps the user's quiet hours. */
+static bool select_is_resting(const struct select_job *job, struct span user)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    READ_OWNED Store__ItemRow *row = NULL;
+
+    return read_item(job->view, user, SPAN(QUIET_HOURS_NS), SPAN("current"), &row) == 1 &&
+           quiet_hours_hold(
+               pep_batch_element(&arena, span_of(row->payload.data, row->payload.len)),
+               wallclock_us() / 1000000);
+}
+
 /* l: the device's session, or NULL. */
 static void select_notify(const struct select_job *job, const Admin__PushDevice *device,
                           const struct live_session *l, struct push_select_notice notice)
@@ -120,7 +145,8 @@ static void select_notify(const struct select_job *job, const Admin__PushDevice 
     notice.index = job->event->index;
     if (notice.kind == PUSH_CONTENT_NONE || notice.index <= device->pushed_index ||
         (push_device_is_browser(device) &&
-         select_is_quiet(job, im_bare(span_text(device->name)), notice.kind)))
+         (select_is_quiet(job, im_bare(span_text(device->name)), notice.kind) ||
+          select_is_resting(job, im_bare(span_text(device->name))))))
         return;
     notice.due_ms = im_worker_now_ms(job->worker);
     if (l && l->has_client && notice.kind != PUSH_CONTENT_CALL &&

@@ -7,6 +7,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/mem.h"
 #include "base/util/utf8.h"
+#include "cluster/services/directory/directory_profile.h"
 #include "cluster/services/object/object_store.h"
 #include "cluster/services/object/outbound_proxy.h"
 #include "cluster/services/push/push_device.h"
@@ -16,6 +17,7 @@
 #include "node/push/push_progress.h"
 #include "node/push/push_select.h"
 #include "node/xmpp/iq/iq_push.h"
+#include "replication/read/read_room.h"
 
 enum { NOTIFY_TEXT_MAX = 500, NOTIFY_SENDER_MAX = 256 }; /* bytes; payloads may have 4,096 */
 
@@ -177,6 +179,27 @@ static const char *notify_sender(const struct push_service *s, const struct noti
                : NULL;
 }
 
+/* "NAME", or "NICKNAME, ROOM". NULL: the sender is not included, or has no name. */
+static const char *notify_title(const struct push_service *s, const struct notify_entry *entry,
+                                struct arena *arena)
+{
+    CLEANUP(strbuf_done) struct strbuf title = {0};
+    const struct statedb_view *view = notify_view(s);
+    const struct span sender = span_text(entry->sender), nick = im_resource(sender);
+    READ_OWNED Store__RoomRow *room = NULL;
+
+    if (!s->settings->include_sender)
+        return NULL;
+    if (read_room(view, im_bare(sender), &room) != 1)
+        strbuf_add(&title, directory_profile_roster_name(
+                               view, directory_profile_visibility(view), sender, false, arena));
+    else if (room->config && room->config->name[0])
+        strbuf_printf(&title, "%.*s%s%s", SPAN_ARG(nick), nick.size ? ", " : "",
+                      room->config->name);
+    return title.size ? arena_text(arena, utf8_cut(strbuf_span(&title), NOTIFY_SENDER_MAX))
+                      : NULL;
+}
+
 static const char *notify_alert(const struct push_service *s, const struct notify_entry *entry)
 {
     if (entry->notice.kind == PUSH_CONTENT_MISSED_CALL)
@@ -244,6 +267,7 @@ static void notify_request(struct push_target *t, const Admin__PushApp *app, con
         .archive_tag = entry->notice.archive_tag,
         .type = push_content_name(entry->notice.kind),
         .sender = notify_sender(s, entry, arena),
+        .title = push_device_is_browser(device) ? notify_title(s, entry, arena) : NULL,
         .text = entry->text,
         .alert_text = notify_alert(s, entry),
         .ttl_s = notify_is_call(entry) ? PUSH_SERVICE_CALL_TTL_S : PUSH_SERVICE_TTL_S,
@@ -295,6 +319,7 @@ static struct push_channel *notify_channel(struct push_service *s,
         c = mem_zeroed(1, sizeof(*c));
         *c = (struct push_channel){.worker = s->worker, .changed = notify_run_channel};
         strbuf_add_text(&c->name, device->app);
+        strbuf_add_text(&c->host, host ? host : "");
         (void)hashmap_set(&s->channels, strbuf_span(&key), c);
     }
     return c;
@@ -434,6 +459,7 @@ void push_service_free(struct push_service *s)
     for (size_t at = 0; hashmap_next(&s->channels, &at, NULL, &value);) {
         struct push_channel *c = value;
         strbuf_done(&c->name);
+        strbuf_done(&c->host);
         strbuf_done(&c->origin);
         strbuf_wipe(&c->bearer);
         free(c);

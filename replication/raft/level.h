@@ -106,4 +106,5 @@ enum {
     LEVEL_WALLS = 5,
     LEVEL_HOLDERS = 5, /* a later holder of an address has other occupant IDs */
     LEVEL_MIRROR_AVATARS = 5,
+    LEVEL_TEAMWORK = 5, /* pinned messages, and a limit on mentions */
 };

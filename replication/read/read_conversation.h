@@ -29,6 +29,8 @@ enum {
     READ_CONVERSATION_SIZE_MAX = 32 << 20, /* bytes of both */
     /* In MessageRow.kind: the room was not anonymous when it got the message. */
     READ_CONVERSATION_SENDER_SHOWN = 0x1000,
+    /* And: the room did not let the sender mention everybody or a team. */
+    READ_CONVERSATION_NO_GROUPS = 0x2000,
 };
 
 /* The bytes that a user's quota of items grows by, for what the two nodes hold. */

@@ -165,3 +165,5 @@ static inline const char *read_room_avatar(const Store__RoomRow *row)
 {
     return row && row->n_avatar_hashes > 0 ? row->avatar_hashes[0] : "";
 }
+
+enum { READ_ROOM_PINS_MAX = 50 };

@@ -9,9 +9,11 @@
 #include "proto/xmpp/core/xmpp_time.h"
 #include "proto/xmpp/im/blocking_stanza.h"
 #include "proto/xmpp/im/csi.h"
+#include "proto/xmpp/im/mention.h"
 #include "proto/xmpp/im/message_class.h"
 #include "proto/xmpp/im/presence_stanza.h"
 #include "proto/xmpp/im/push_content.h"
+#include "proto/xmpp/im/quiet_hours.h"
 #include "proto/xmpp/im/roster_stanza.h"
 #include "proto/xmpp/stream/sm_stanza.h"
 
@@ -75,7 +77,10 @@ static void check_stanza(struct arena *arena, struct xml_node *n)
         assert(!class.is_carbon_received || class.is_carbon_sent);
         assert(!class.is_private || !class.is_carbon_sent);
         (void)push_content_name(push_content_of(s.node, arena).kind);
-        (void)push_content_mentions(s.node, SPAN("a@b"), SPAN("a"), arena);
+        (void)quiet_hours_hold(s.node, 1);
+        const struct mention_text text = mention_read(s.node, arena);
+        (void)mention_refers_to(&text, SPAN("a@b"), SPAN("a"));
+        assert(!mention_has_at(&text, SPAN("a")) || mention_has_word(&text, SPAN("a")));
         break;
     case STANZA_PRESENCE:
         (void)presence_stanza_parse(&s, arena, &presence);

@@ -113,6 +113,8 @@ static int cli_room_list(struct cli_command *command)
          "presence_broadcast"},                                                                \
         {"large-above", "NUMBER", "With more people, only moderators are seen; 0: never.",     \
          "large_above"},                                                                       \
+        {"limit-mentions", CLI_FLAG_BOOLEAN, "Only moderators may use @all, @here and @TEAM.", \
+         "limit_mentions"},                                                                    \
         {"password-stdin", NULL, "Read the room's password from standard input.", NULL},       \
     {                                                                                          \
         "team", "TEAM", "Make a team's users members. May be repeated.", NULL                  \

@@ -416,6 +416,9 @@ static const struct settings_key keys[] = {
     SETTINGS_TEXT(struct cluster_settings, public_url, "web.public_url", "",
                   "https://HOST[:PORT] at which browsers reach the web client, its login, "
                   "WebSocket, BOSH and files, directly or through a load balancer."),
+    SETTINGS_TEXT(struct cluster_settings, meeting_url, "webchat.meeting_url", "",
+                  "The link that Start a meeting posts, such as https://meet.example.com/{id}. "
+                  "A random name replaces {id}, or is appended."),
     SETTINGS_BOOL(struct cluster_settings, has_web_chat, "webchat.enabled", "true",
                   "Whether central nodes serve the web client at /chat/ on port 5443."),
     SETTINGS_DURATION(struct cluster_settings, peering_outage_after_ms, "peering.outage_after",

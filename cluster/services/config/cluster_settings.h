@@ -221,6 +221,7 @@ struct cluster_settings {
     bool overrides_vcard;       /* directory.override_vcard */
     uint32_t sender_per_minute; /* messages.sender_per_minute; 0: no limit */
     bool has_web_chat;
+    char meeting_url[CLUSTER_SETTINGS_URL_SIZE];
     char public_url[CLUSTER_SETTINGS_ORIGIN_SIZE]; /* as written; see public_url.h */
     uint64_t peering_outage_after_ms, peering_expiry_ms;
     uint32_t peering_queue_max;

@@ -17,6 +17,28 @@
 
 /* ---- Apps ------------------------------------------------------------------------------- */
 
+/* The services of an app that each have a status: "", and then the Web Push hosts. */
+static const char *push_host_at(const Admin__PushApp *app, size_t position)
+{
+    if (position == 0)
+        return "";
+    return push_provider_of(app) == PUSH_PROVIDER_WEB
+               ? push_provider_web_host_at(app, position - 1)
+               : NULL;
+}
+
+static char *push_error_of(const struct statedb_view *view, const Admin__PushApp *app,
+                           const char *host, struct arena *arena)
+{
+    Admin__PushAppStatus *status = NULL;
+
+    return OBJECT_READ(view, kinds_push_status, push_provider_status_name(app, host, arena),
+                       arena, &status) == 1 &&
+                   status->error[0]
+               ? status->error
+               : NULL;
+}
+
 static bool push_stage_app(struct object_edit *edit)
 {
     Admin__PushApp *app = edit->object;
@@ -39,8 +61,10 @@ static bool push_stage_app(struct object_edit *edit)
     if (app && app->url[0] && app->url[strlen(app->url) - 1] == '/')
         app->url = arena_text(edit->arena, span_of(app->url, strlen(app->url) - 1));
     (void)object_edit_put(edit);
-    if (former)
-        object_batch_delete(edit->batch, &kinds_push_status, span_text(former->uuid))
+    for (size_t i = 0; former && push_host_at(former, i); i++)
+        object_batch_delete(
+            edit->batch, &kinds_push_status,
+            push_provider_status_name(former, push_host_at(former, i), edit->arena))
             ->is_required = false;
     return true;
 }
@@ -49,14 +73,34 @@ static void push_complete_app(struct services_context *services, void *object,
                               struct arena *arena)
 {
     Admin__PushApp *app = object;
-    Admin__PushAppStatus *status = NULL;
+    CLEANUP(strbuf_done) struct strbuf errors = {0};
 
-    if (OBJECT_READ(replica_view(services->replica), kinds_push_status, span_text(app->uuid),
-                    arena, &status) == 1)
-        app->last_error = status->error;
+    for (size_t i = 0; push_host_at(app, i); i++) {
+        const char *host = push_host_at(app, i);
+        const char *error = push_error_of(replica_view(services->replica), app, host, arena);
+        if (error)
+            strbuf_printf(&errors, "%s%s%s%s", errors.size ? "; " : "", host,
+                          host[0] ? ": " : "", error);
+    }
+    app->last_error = arena_text(arena, strbuf_span(&errors));
 }
 
 /* ---- Registrations ---------------------------------------------------------------------- */
+
+/* A browser has the error of its push service. */
+static void push_complete_browser(const struct statedb_view *view, Admin__PushDevice *device,
+                                  struct arena *arena)
+{
+    CLEANUP(arena_wipe) struct arena secret = {0};
+    const Admin__PushApp *app = NULL;
+
+    if (!push_device_is_browser(device) ||
+        OBJECT_READ(view, kinds_push_app, span_text(device->app), &secret, &app) != 1)
+        return;
+    char *error =
+        push_error_of(view, app, push_provider_web_host(app, span_text(device->token)), arena);
+    device->last_error = error ? error : device->last_error;
+}
 
 /* On error, fails the call and returns NULL. */
 static Admin__PushDeviceList *push_find_devices(struct rpc_call *call,
@@ -76,6 +120,8 @@ static Admin__PushDeviceList *push_find_devices(struct rpc_call *call,
         if (OBJECT_READ(replica_view(services_context_of(call)->replica), kinds_push_status,
                         span_text(found->devices[i]->handle), &call->arena, &status) == 1)
             found->devices[i]->last_error = status->error;
+        push_complete_browser(replica_view(services_context_of(call)->replica),
+                              found->devices[i], &call->arena);
         object_value_clear(found->devices[i], "token");
         object_value_clear(found->devices[i], "options");
         object_value_clear(found->devices[i], "handle");
@@ -116,6 +162,30 @@ static void push_remove_devices(struct rpc_call *call, const Admin__PushDevicesR
 
 /* ---- Checks ----------------------------------------------------------------------------- */
 
+static void push_check_app(struct check_report *c, const struct statedb_view *view,
+                           const Admin__PushApp *app, struct arena *arena)
+{
+    bool has_failure = false;
+
+    for (size_t i = 0; push_host_at(app, i); i++) {
+        const char *host = push_host_at(app, i), *error = push_error_of(view, app, host, arena);
+        if (error)
+            check_report_add(c, "push.app", CHECK_REPORT_WARN,
+                             "check the app's key, and the nodes' access to the provider",
+                             "the last notification for %s%s%s failed: %s", app->name,
+                             host[0] ? " at " : "", host, error);
+        has_failure = has_failure || error;
+    }
+    if (push_provider_has_private_contact(app))
+        check_report_add(c, "push.contact", CHECK_REPORT_WARN,
+                         "presencectl push-app update NAME --contact, with a public domain",
+                         "Apple refuses the contact of %s, so Safari gets no notifications",
+                         app->name);
+    if (!has_failure)
+        check_report_add(c, "push.app", CHECK_REPORT_PASS, NULL, "%s has no failure",
+                         app->name);
+}
+
 static void push_check(struct check_report *c)
 {
     CLEANUP(arena_wipe) struct arena arena = {0};
@@ -137,17 +207,8 @@ static void push_check(struct check_report *c)
             c, "push.route", CHECK_REPORT_WARN,
             "presencectl push-app add, or set federation.enabled",
             "without an app or federation, only a component can be a push service");
-    for (size_t i = 0; is_enabled && i < count; i++) {
-        push_complete_app(services, apps[i], &arena);
-        if (apps[i]->last_error[0])
-            check_report_add(c, "push.app", CHECK_REPORT_WARN,
-                             "check the app's key, and the nodes' access to the provider",
-                             "the last notification for %s failed: %s", apps[i]->name,
-                             apps[i]->last_error);
-        else
-            check_report_add(c, "push.app", CHECK_REPORT_PASS, NULL, "%s has no failure",
-                             apps[i]->name);
-    }
+    for (size_t i = 0; is_enabled && i < count; i++)
+        push_check_app(c, view, apps[i], &arena);
 }
 
 static const struct rpc_method push_methods[] = {

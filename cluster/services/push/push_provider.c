@@ -87,16 +87,47 @@ static bool provider_read_place(struct span text, struct url_place *ret_place)
            provider_is_made_of(ret_place->host, PROVIDER_ALPHANUMERIC ".-");
 }
 
+const char *push_provider_web_host_at(const Admin__PushApp *app, size_t position)
+{
+    /* Chromium uses the second on every channel except Stable. */
+    static const char *const known[] = {"fcm.googleapis.com", "jmt17.google.com",
+                                        "notify.windows.com", "push.services.mozilla.com",
+                                        "push.apple.com"};
+
+    if (app->n_hosts)
+        return position < app->n_hosts ? app->hosts[position] : NULL;
+    return position < COUNT_OF(known) ? known[position] : NULL;
+}
+
+struct span push_provider_status_name(const Admin__PushApp *app, const char *host,
+                                      struct arena *arena)
+{
+    return span_text(host && host[0] ? provider_format(arena, "%s %s", app->uuid, host)
+                                     : app->uuid);
+}
+
+bool push_provider_has_private_contact(const Admin__PushApp *app)
+{
+    static const char *const endings[] = {".local", ".invalid", "localhost"};
+    const char *host = app->contact + strcspn(app->contact, "@/");
+
+    host += strspn(host, "@/");
+    const size_t size = strcspn(host, ":/?");
+    for (size_t i = 0; i < COUNT_OF(endings); i++)
+        if (size >= strlen(endings[i]) &&
+            strncasecmp(host + size - strlen(endings[i]), endings[i], strlen(endings[i])) == 0)
+            return true;
+    return false;
+}
+
 const char *push_provider_web_host(const Admin__PushApp *app, struct span endpoint)
 {
-    static const char *const known[] = {"fcm.googleapis.com", "notify.windows.com",
-                                        "push.services.mozilla.com", "push.apple.com"};
     struct url_place asked, listed;
 
     if (!span_has_prefix(endpoint, SPAN("https://")) || !provider_read_place(endpoint, &asked))
         return NULL;
-    for (size_t i = 0; i < (app->n_hosts ? app->n_hosts : COUNT_OF(known)); i++) {
-        const char *entry = app->n_hosts ? app->hosts[i] : known[i];
+    for (size_t i = 0; push_provider_web_host_at(app, i); i++) {
+        const char *entry = push_provider_web_host_at(app, i);
         if (!provider_read_place(span_text(entry), &listed) || listed.port != asked.port ||
             listed.host.size > asked.host.size)
             continue;
@@ -240,8 +271,9 @@ struct http_client_request push_provider_request(const Admin__PushApp *app, cons
         headers[2] = "Content-Encoding: aes128gcm";
         headers[3] = provider_format(arena, "TTL: %" PRIu32, m->ttl_s);
         headers[4] = "Urgency: high";
-        payload = json_pack("{s:s,s:s,s:s*,s:s}", "stanza_id", id, "type", m->type, "sender",
-                            m->sender, "text", m->text ? m->text : m->alert_text);
+        payload =
+            json_pack("{s:s,s:s,s:s*,s:s*,s:s}", "stanza_id", id, "type", m->type, "sender",
+                      m->sender, "title", m->title, "text", m->text ? m->text : m->alert_text);
     } else if (push_provider_of(app) == PUSH_PROVIDER_APNS) {
         request.url = provider_format(arena, "%s/3/device/%s",
                                       app->url[0]    ? app->url
@@ -360,6 +392,7 @@ push_provider_read_response(enum push_provider provider,
         {PUSH_PROVIDER_FCM, 401, "THIRD_PARTY_AUTH_ERROR", PUSH_PROVIDER_REFUSED},
         {PUSH_PROVIDER_FCM, 401, NULL, PUSH_PROVIDER_RENEW_BEARER},
         {PUSH_PROVIDER_WEB, 404, NULL, PUSH_PROVIDER_DEAD_TOKEN},
+        {PUSH_PROVIDER_WEB, 406, NULL, PUSH_PROVIDER_RETRY}, /* Microsoft's throttling */
         {PUSH_PROVIDER_WEB, 410, NULL, PUSH_PROVIDER_DEAD_TOKEN},
     };
     const bool is_fcm = provider == PUSH_PROVIDER_FCM;
@@ -371,7 +404,7 @@ push_provider_read_response(enum push_provider provider,
     if (status == 200 || (provider == PUSH_PROVIDER_WEB && status / 100 == 2))
         return (struct push_provider_result){.verdict = PUSH_PROVIDER_SENT, .error = ""};
     struct push_provider_result result = provider_failure(response, reason, arena);
-    result.is_over_quota = status == 429;
+    result.is_over_quota = status == 429 || (provider == PUSH_PROVIDER_WEB && status == 406);
     result.verdict =
         status && status < 500 && status != 429 ? PUSH_PROVIDER_REFUSED : PUSH_PROVIDER_RETRY;
     if (is_fcm && status == 429 && result.wait_s == 0)

@@ -20,6 +20,7 @@ struct push_provider_message {
     uint64_t index, archive_tag; /* for read_archive_id_text() */
     const char *type;            /* push_content_name() */
     const char *sender, *text;   /* NULL: not included */
+    const char *title;           /* for a browser: the name of the sender; or NULL */
     const char *alert_text;
     uint32_t ttl_s; /* how long the provider keeps it for a device that is offline */
     uint64_t now_s;
@@ -51,6 +52,13 @@ bool push_provider_is_token(const Admin__PushApp *app, struct span token);
 
 /* The entry of the app's hosts that permits a Web Push endpoint, or NULL. */
 const char *push_provider_web_host(const Admin__PushApp *app, struct span endpoint);
+/* The entries one by one; NULL after the last. */
+const char *push_provider_web_host_at(const Admin__PushApp *app, size_t position);
+/* Of the object that has the app's last error. A Web Push app has one for each such entry. */
+struct span push_provider_status_name(const Admin__PushApp *app, const char *host,
+                                      struct arena *arena);
+/* Whether Apple's Web Push service refuses the app's contact. */
+bool push_provider_has_private_contact(const Admin__PushApp *app);
 /* The origin of such an endpoint. */
 const char *push_provider_web_origin(const char *endpoint, struct arena *arena);
 

@@ -287,13 +287,18 @@ static bool list_describe_room(struct list_builder *l, struct conversation_scan_
     e->is_unknown = !e->is_unreadable || (is_listed && row && list_is_occupant(l, e->address));
     e->stamp_us = e->since_us || !row ? e->since_us : row->created_us;
     if (!e->nick.size)
-        e->nick = span_first(list->user, span_index(list->user, '@'));
+        e->nick = room_mention_default_nick(list->user, &list->arena);
     if (row && e->is_unknown) {
         if (row->config->name[0])
             e->name = arena_copy(&list->arena, span_text(row->config->name));
         e->secret = arena_copy(&list->arena, span_of(row->secret.data, row->secret.len));
         e->shows_addresses = row->config->is_open;
         e->is_group_chat = !e->is_remote && read_room_is_group_chat(row);
+        e->has_free_mentions = !e->is_remote && !row->config->limits_mentions;
+        e->teams = arena_zeroed(&list->arena, (row->n_teams + 1) * sizeof(e->teams[0]));
+        for (e->team_count = 0; e->affiliation && e->team_count < row->n_teams; e->team_count++)
+            e->teams[e->team_count] =
+                arena_copy(&list->arena, span_text(row->teams[e->team_count]));
     }
     return is_listed;
 }

@@ -101,24 +101,36 @@ struct newest_count {
     struct conversation_scan *scan;
     struct conversation_scan_entry *entry;
     bool is_exact;
-    bool is_cut; /* a limit has ended the search */
+    bool is_cut;         /* a limit has ended the search */
+    uint64_t read_until; /* the number of the row that has ended it otherwise */
+    struct room_mention who;
+    struct room_mention_edits edits; /* is_mention: and the original is still to come */
 };
 
-static bool newest_mentions(const struct xml_node *n, struct conversation_scan_names names,
-                            struct arena *arena)
+static bool newest_mentions(const struct read_archive_row *row, const struct xml_node *n,
+                            struct room_mention *who, struct arena *arena)
 {
-    return push_content_mentions(n, names.user, names.nick, arena) ||
-           (names.name.size && push_content_mentions(n, names.user, names.name, arena));
+    const struct mention_text text = mention_read(n, arena);
+
+    return room_mention_is_in(who, row->message, row->index, &text);
 }
 
-bool conversation_scan_is_mention(const Store__MessageRow *m,
-                                  struct conversation_scan_names names)
+bool conversation_scan_is_mention(const struct read_archive_row *row, struct room_mention *who,
+                                  struct room_mention_edits *edits)
 {
     CLEANUP(arena_done) struct arena arena = {0};
+    const Store__MessageRow *m = row->message;
     const struct xml_node *n = newest_content(m, &arena);
 
-    return n && !span_equal(im_bare(span_text(m->from)), names.user) &&
-           !xml_node_child(n, "replace", XMPP_NS_CORRECT) && newest_mentions(n, names, &arena);
+    if (!n || span_equal(im_bare(span_text(m->from)), who->user))
+        return false;
+    const struct xml_node *replace = xml_node_child(n, "replace", XMPP_NS_CORRECT);
+    const struct span id = replace ? xml_node_attr(replace, "id") : span_text(m->id);
+    if (edits && room_mention_edit_of(edits, m, id))
+        return false;
+    if (edits && replace)
+        (void)room_mention_edit_add(edits, m, id);
+    return newest_mentions(row, n, who, &arena);
 }
 
 /* Of old and moved messages, only those that no client has received are known to be unread. */
@@ -127,7 +139,7 @@ static bool newest_is_waiting(struct conversation_scan *s, uint64_t index)
     return conversation_scan_check(s, read_inbox_has(s->view, s->user, index)) == 1;
 }
 
-static bool newest_count_row(const struct read_archive_row *row, const struct newest_count *c)
+static bool newest_count_row(const struct read_archive_row *row, struct newest_count *c)
 {
     CLEANUP(arena_done) struct arena arena = {0};
     struct conversation_scan *s = c->scan;
@@ -146,14 +158,56 @@ static bool newest_count_row(const struct read_archive_row *row, const struct ne
         !newest_is_waiting(s, row->index))
         return false;
     const struct xml_node *n = newest_content(m, &arena);
-    if (!n || xml_node_child(n, "replace", XMPP_NS_CORRECT))
+    const struct xml_node *replace = n ? xml_node_child(n, "replace", XMPP_NS_CORRECT) : NULL;
+    struct room_mention_edit *edit =
+        replace && e->is_room
+            ? room_mention_edit_add(&c->edits, m, xml_node_attr(replace, "id"))
+            : NULL;
+    if (edit) {
+        edit->is_mention = newest_mentions(row, n, &c->who, &arena);
+        edit->number = newest_number(row);
+    }
+    if (!n || replace)
         return true;
     e->unread++;
     e->first_unread = newest_number(row);
+    edit = room_mention_edit_of(&c->edits, m, span_text(m->id));
     e->mentions +=
-        e->is_room &&
-        newest_mentions(n, (struct conversation_scan_names){s->user, e->nick, s->name}, &arena);
+        edit ? edit->is_mention : e->is_room && newest_mentions(row, n, &c->who, &arena);
+    if (edit)
+        edit->is_mention = false;
     return c->is_exact;
+}
+
+static bool newest_has_open_edit(const struct newest_count *c)
+{
+    for (size_t i = 0; i < c->edits.count; i++)
+        if (c->edits.list[i].is_mention)
+            return true;
+    return false;
+}
+
+/* An edit of a message that was read counts as unread if it adds the mention. */
+static bool newest_count_edited(const struct read_archive_row *row, void *arg)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    struct newest_count *c = arg;
+    struct conversation_scan_entry *e = c->entry;
+    const struct xml_node *n = newest_content(row->message, &arena);
+    const struct xml_node *replace = n ? xml_node_child(n, "replace", XMPP_NS_CORRECT) : NULL;
+    struct room_mention_edit *edit = room_mention_edit_of(
+        &c->edits, row->message,
+        replace ? xml_node_attr(replace, "id") : span_text(row->message->id));
+
+    if (!n || !edit || !edit->is_mention || newest_number(row) > c->read_until)
+        return true;
+    edit->is_mention = false;
+    if (!newest_mentions(row, n, &c->who, &arena)) {
+        e->unread++;
+        e->mentions++;
+        e->first_unread = e->first_unread ? MIN(e->first_unread, edit->number) : edit->number;
+    }
+    return newest_has_open_edit(c);
 }
 
 static bool newest_count_visit(const struct read_archive_row *row, void *arg)
@@ -161,6 +215,7 @@ static bool newest_count_visit(const struct read_archive_row *row, void *arg)
     struct newest_count *c = arg;
 
     c->is_cut = newest_count_row(row, c);
+    c->read_until = c->is_cut ? 0 : newest_number(row);
     return c->is_cut;
 }
 
@@ -170,11 +225,20 @@ void conversation_scan_unread(struct conversation_scan *s, struct conversation_s
     const struct read_archive_query query = {.max = CONVERSATION_SCAN_UNREAD_MAX,
                                              .is_live_only = true};
     const uint64_t position = e->state.position;
-    struct newest_count count = {s, e, is_exact, false};
+    struct newest_count count = {.scan = s,
+                                 .entry = e,
+                                 .is_exact = is_exact,
+                                 .who = {.view = s->view,
+                                         .room = e->address,
+                                         .user = s->user,
+                                         .nick = e->nick,
+                                         .name = s->name}};
 
     if (e->last > position &&
         (position || e->is_remote || e->last > s->horizon || newest_is_waiting(s, e->last)))
         newest_walk(s, e, query, newest_count_visit, &count);
+    if (count.read_until && newest_has_open_edit(&count))
+        newest_walk(s, e, query, newest_count_edited, &count);
     if (count.is_cut && position && e->unread)
         e->first_unread = position;
 }

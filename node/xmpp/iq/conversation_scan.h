@@ -7,6 +7,7 @@
  * Threads: any one at a time. */
 #pragma once
 
+#include "node/xmpp/iq/room_mention.h"
 #include "presenced/peering/v1/conversations.pb-c.h"
 #include "replication/read/read_archive.h"
 #include "replication/read/read_conversation.h"
@@ -31,7 +32,10 @@ struct conversation_scan_entry {
     uint64_t read_by_contact; /* the contact's position, if that is shared */
     struct packet *message;   /* the last one, as corrected or retracted; or NULL */
 
+    struct span *teams; /* of a room of this cluster */
+    size_t team_count;
     bool is_room, is_of_team, is_group_chat, shows_addresses;
+    bool has_free_mentions; /* a room of this cluster in which anybody may mention a group */
     Store__RoomAffiliation affiliation;
     struct span name, secret;
 
@@ -54,13 +58,10 @@ struct conversation_scan {
     int rc;
 };
 
-/* What mentions a user in a room. */
-struct conversation_scan_names {
-    struct span user, nick, name;
-};
-/* Whether a room's message is one that conversation_scan_unread() counts as a mention. */
-bool conversation_scan_is_mention(const Store__MessageRow *m,
-                                  struct conversation_scan_names names);
+/* Whether a room's message or correction mentions the user. edits: NULL, or those of a backward
+ * search, in which only a message's newest text counts. */
+bool conversation_scan_is_mention(const struct read_archive_row *row, struct room_mention *who,
+                                  struct room_mention_edits *edits);
 
 /* Returns rc, and keeps it if it is the first error. */
 int conversation_scan_check(struct conversation_scan *s, int rc);

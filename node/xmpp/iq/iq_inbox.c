@@ -26,6 +26,7 @@
 #include "replication/read/read.h"
 #include "replication/read/read_account.h"
 #include "replication/read/read_archive_id.h"
+#include "replication/read/read_team.h"
 
 #define INBOX_EXTENSION READ_CONVERSATION_OPTIONS
 
@@ -106,8 +107,11 @@ static void inbox_add_extension(const struct inbox_request *r,
     inbox_set_flag(arena, n, "hidden", e->state.is_hidden);
     inbox_set_flag(arena, n, "team", e->is_of_team);
     inbox_set_flag(arena, n, "group", e->is_group_chat);
+    inbox_set_flag(arena, n, "free-mentions", e->has_free_mentions);
     inbox_set_flag(arena, n, "favourite", e->state.is_favourite);
     inbox_set_flag(arena, n, "marked", e->state.is_marked);
+    for (size_t i = 0; i < e->team_count; i++)
+        xml_node_add_leaf(arena, n, "team", e->teams[i]);
 }
 
 static struct xml_node *inbox_entry(const struct inbox_request *r,
@@ -167,6 +171,8 @@ static struct xml_node *inbox_fin(const struct inbox_request *r, struct arena *a
     if (list->flagged_count)
         xml_node_set_number(arena, totals, "flagged", list->flagged_count);
     xml_node_set(arena, totals, "name", list->name.size ? list->name : SPAN_NONE);
+    READ_EACH (read_team_of, it, list->view, list->user, NULL)
+        xml_node_add_leaf(arena, totals, "team", arena_copy(arena, it.team));
     if (r->is_degraded)
         xml_node_add_new(arena, fin, "degraded", INBOX_EXTENSION);
     for (size_t i = 0; i < list->host_count; i++)

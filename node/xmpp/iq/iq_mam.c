@@ -115,7 +115,7 @@ static struct read_archive_query archive_page_bounds(const struct archive_reques
 
 static bool archive_is_search(const struct mam_query *q)
 {
-    return q->has_from || q->words.size > 0 || q->is_mentions_only;
+    return q->has_from || q->words.size > 0 || q->is_mentions_only || q->is_files_only;
 }
 
 static int archive_read_request(struct archive_request *r, const struct xml_node *payload)
@@ -134,10 +134,13 @@ static int archive_read_request(struct archive_request *r, const struct xml_node
         return archive_refuse(r, STANZA_ERROR_FEATURE_NOT_IMPLEMENTED);
     if (q->nick.size) {
         const struct statedb_view *view = xmpp_iq_view(r->iq);
-        r->page.names = (struct conversation_scan_names){
-            r->iq->requester, q->nick,
-            directory_profile_roster_name(view, directory_profile_visibility(view),
-                                          r->iq->requester, true, r->iq->arena)};
+        r->page.mentioned = (struct room_mention){
+            .view = view,
+            .room = archive_owner(r),
+            .user = r->iq->requester,
+            .nick = q->nick,
+            .name = directory_profile_roster_name(view, directory_profile_visibility(view),
+                                                  r->iq->requester, true, r->iq->arena)};
     }
     r->page.query_id = q->query_id;
     r->page.is_flipped = q->is_flipped;
@@ -263,8 +266,10 @@ static int archive_search(struct archive_request *r)
 {
     const struct mam_query *q = &r->query;
     struct read_archive_query bounds = archive_page_bounds(r);
-    struct mam_search_filter filter = {
-        .words = q->words, .is_mentions_only = q->is_mentions_only, .scan_max = q->scan_max};
+    struct mam_search_filter filter = {.words = q->words,
+                                       .is_mentions_only = q->is_mentions_only,
+                                       .is_files_only = q->is_files_only,
+                                       .scan_max = q->scan_max};
     const struct span sender = q->has_from ? address_bare(&q->from) : SPAN_NONE;
     const bool is_owner = q->has_from && span_equal(sender, archive_owner(r));
 

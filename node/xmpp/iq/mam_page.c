@@ -16,7 +16,7 @@ bool mam_page_take(const struct read_archive_row *row, void *page)
         return false;
     p->byte_count += MIN(size, MAM_PAGE_BYTES);
     p->is_mention[p->row_count] =
-        p->names.nick.size && conversation_scan_is_mention(row->message, p->names);
+        p->mentioned.nick.size && conversation_scan_is_mention(row, &p->mentioned, NULL);
     p->rows[p->row_count++] = packet_of_row(row->message, row->index);
     return true;
 }

@@ -24,9 +24,9 @@ struct mam_page {
     struct span query_id;  /* SPAN_NONE: none */
     uint64_t tag;          /* read_archive_id_tag() */
     bool is_flipped;
-    bool is_backwards;                    /* the messages are taken newest first */
-    bool shows_addresses;                 /* the room is not anonymous */
-    struct conversation_scan_names names; /* with a nick, mentions are marked */
+    bool is_backwards;             /* the messages are taken newest first */
+    bool shows_addresses;          /* the room is not anonymous */
+    struct room_mention mentioned; /* with a nick, mentions are marked */
 
     struct packet *rows[MAM_PAGE_MAX];
     bool is_mention[MAM_PAGE_MAX]; /* in the order in which the rows were taken */

@@ -15,7 +15,8 @@ struct mam_search_filter { /* an empty one matches every message */
     struct span words;     /* as for word_match_parse() */
     struct span sender;    /* bare JID */
     struct span nick;      /* in a room */
-    bool is_mentions_only; /* of the page's names */
+    bool is_mentions_only; /* of the page's user */
+    bool is_files_only;    /* messages with a link of XEP-0066 */
     uint64_t scan_max;     /* ends the scan like the time limit; 0: no limit */
 };
 

@@ -23,6 +23,7 @@
 #include "node/xmpp/muc/muc_disco.h"
 #include "node/xmpp/muc/muc_iq_admin.h"
 #include "node/xmpp/muc/muc_iq_owner.h"
+#include "node/xmpp/muc/muc_pins.h"
 #include "node/xmpp/muc/muc_search.h"
 #include "node/xmpp/muc/muc_vcard.h"
 #include "proto/xml/xml_writer.h"
@@ -171,6 +172,9 @@ void muc_iq_change(struct xmpp_iq *iq, Store__RoomChange *change)
         if (change->steps[i]->affiliation && !strchr(change->steps[i]->address, '@') &&
             !xmpp_iq_require_level(iq, LEVEL_ROOM_DOMAINS))
             return;
+    if (change->config && change->config->limits_mentions &&
+        !xmpp_iq_require_level(iq, LEVEL_TEAMWORK))
+        return;
     change->room = muc_iq_text(iq->arena, address_bare(&iq->to));
     if (!iq->xmpp) {
         muc_iq_change_for_remote(iq, change);
@@ -437,6 +441,7 @@ static const struct muc_iq_handler {
     {"search", CHANNEL_SEARCH_NS, true, muc_search_handle, false},
     {"query", XMPP_NS_SEARCH, true, muc_search_handle_form, false},
     {"vCard", XMPP_NS_VCARD, false, muc_vcard_handle, false},
+    {"pins", MUC_PINS_NS, false, muc_pins_handle, false},
     {"query", XMPP_NS_MUC_ADMIN, false, muc_iq_admin_handle, false},
     {"query", XMPP_NS_MUC_OWNER, false, muc_iq_owner_handle, false},
     {"query", XMPP_NS_REGISTER, false, muc_iq_register, true},

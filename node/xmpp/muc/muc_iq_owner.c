@@ -39,6 +39,7 @@ void muc_iq_owner_show(const Store__RoomConfig *stored, struct muc_config *ret_c
         .occupants_max = stored->occupants_max,
         .hidden_roles = stored->hidden_roles,
         .large_above = stored->large_above,
+        .limits_mentions = stored->limits_mentions,
     };
 }
 
@@ -80,6 +81,7 @@ void muc_iq_owner_take(struct arena *arena, const struct muc_config *given,
         {MUC_CONFIG_HAS_SHOWS_ADDRESSES, given->shows_addresses, &c->is_open},
         {MUC_CONFIG_HAS_CAN_CHANGE_SUBJECT, given->can_change_subject, &c->is_subject_free},
         {MUC_CONFIG_HAS_CAN_INVITE, given->can_invite, &c->is_invite_free},
+        {MUC_CONFIG_HAS_LIMITS_MENTIONS, given->limits_mentions, &c->limits_mentions},
     };
 
     for (size_t i = 0; i < COUNT_OF(switches); i++)

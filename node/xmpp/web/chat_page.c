@@ -220,7 +220,9 @@ static void chat_answer_site(const struct c2s_config *config, const struct chat_
     strbuf_printf(&out, "\"build\":\"%s\",\"hasCalls\":%s,\"isRelayOnly\":%s,", chat_page_build,
                   settings->has_calls ? "true" : "false",
                   settings->calls_relay_only ? "true" : "false");
-    strbuf_printf(&out, "\"hasPrivateFiles\":%s,",
+    strbuf_add_text(&out, "\"meetingUrl\":");
+    chat_write_string(&out, span_text(settings->meeting_url));
+    strbuf_printf(&out, ",\"hasPrivateFiles\":%s,",
                   settings->has_private_files ? "true" : "false");
     strbuf_printf(&out, "\"isPublic\":%s,\"webPort\":%u,\"nodeWebPort\":%u,\"domain\":",
                   site->is_public ? "true" : "false", site->web_port,

@@ -1,15 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "proto/xmpp/im/push_content.h"
 
-#include <strings.h>
-
 #include "proto/archive/message_content.h"
 #include "proto/xmpp/core/xmpp_ns.h"
-
-#define PUSH_CONTENT_NS_REFERENCE "urn:xmpp:reference:0"
-
-/* Bytes of a body that are searched for a nick. The search runs once for each device. */
-enum { PUSH_CONTENT_SEARCH_MAX = 8192 };
 
 #define PUSH_CONTENT_NS_INVITES "urn:xmpp:call-invites:0"
 
@@ -51,50 +44,6 @@ struct push_content push_content_of(const struct xml_node *message, struct arena
     else if ((body || content.is_encrypted) && !push_content_is_key_exchange(message))
         content.kind = PUSH_CONTENT_MESSAGE;
     return content;
-}
-
-/* Only ASCII counts: in Korean and Japanese, a suffix follows a name without a blank. */
-static bool push_content_is_word_byte(char c)
-{
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
-}
-
-static bool push_content_has_word(struct span text, struct span word)
-{
-    for (size_t at = 0; word.size && at + word.size <= text.size; at++) {
-        const size_t end = at + word.size;
-        if ((at == 0 || !push_content_is_word_byte(text.ptr[at - 1])) &&
-            (end == text.size || !push_content_is_word_byte(text.ptr[end])) &&
-            strncasecmp(text.ptr + at, word.ptr, word.size) == 0)
-            return true;
-    }
-    return false;
-}
-
-static bool push_content_refers_to(const struct xml_node *reference, struct span user,
-                                   struct span nick)
-{
-    const struct span scheme = SPAN("xmpp:"), uri = xml_node_attr(reference, "uri");
-
-    if (!span_is(xml_node_attr(reference, "type"), "mention") || !span_has_prefix(uri, scheme))
-        return false;
-    const struct span address = span_from(uri, scheme.size);
-    const size_t slash = span_index(address, '/');
-    return slash < address.size ? span_equal(span_from(address, slash + 1), nick)
-                                : span_equal(address, user);
-}
-
-bool push_content_mentions(const struct xml_node *message, struct span user, struct span nick,
-                           struct arena *arena)
-{
-    const struct xml_node *body = xml_node_child(message, "body", XMPP_NS_CLIENT);
-    const struct xml_node *n = xml_node_child(message, "reference", PUSH_CONTENT_NS_REFERENCE);
-
-    for (; n; n = xml_node_next(n, "reference", PUSH_CONTENT_NS_REFERENCE))
-        if (push_content_refers_to(n, user, nick))
-            return true;
-    return body && push_content_has_word(
-                       span_first(xml_node_text(body, arena), PUSH_CONTENT_SEARCH_MAX), nick);
 }
 
 const char *push_content_name(enum push_content_kind kind)

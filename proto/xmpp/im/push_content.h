@@ -29,10 +29,5 @@ struct push_content push_content_of(const struct xml_node *message, struct arena
 /* The message's element of XEP-0353 with this name, or NULL. */
 const struct xml_node *push_content_signal(const struct xml_node *message, const char *name);
 
-/* Whether the body has the nick as a word, ignoring the case of ASCII letters, or a mention
- * (XEP-0372) refers to the user's bare JID or to an occupant JID with the nick. */
-bool push_content_mentions(const struct xml_node *message, struct span user, struct span nick,
-                           struct arena *arena);
-
 /* The kind's name in a notification. */
 const char *push_content_name(enum push_content_kind kind);

@@ -254,9 +254,11 @@ static const struct {
      MUC_CONFIG_AT(hidden_roles)},
     {"{urn:presenced:muc:0}large_above", "With more occupants, show only moderators (0: never)",
      MUC_CONFIG_COUNT, MUC_CONFIG_AT(large_above)},
+    {"{urn:presenced:muc:0}limit_mentions", "Only moderators may mention everybody or a team",
+     MUC_CONFIG_BOOL, MUC_CONFIG_AT(limits_mentions)},
 };
 enum { MUC_CONFIG_FIELDS = COUNT_OF(muc_config_fields) };
-_Static_assert(MUC_CONFIG_HAS_LARGE_ABOVE == 1 << (MUC_CONFIG_FIELDS - 1),
+_Static_assert(MUC_CONFIG_HAS_LIMITS_MENTIONS == 1 << (MUC_CONFIG_FIELDS - 1),
                "every field has a row");
 
 /* The other options of XEP-0045, 15.5.3, with the values that describe every room. */

@@ -40,6 +40,7 @@ enum muc_config_field {
     MUC_CONFIG_HAS_IS_LOGGED = 1 << 17,
     MUC_CONFIG_HAS_HIDDEN_ROLES = 1 << 18,
     MUC_CONFIG_HAS_LARGE_ABOVE = 1 << 19,
+    MUC_CONFIG_HAS_LIMITS_MENTIONS = 1 << 20,
 };
 
 struct muc_config_users {
@@ -66,6 +67,7 @@ struct muc_config {
     struct muc_config_users admins, owners;
     uint32_t hidden_roles; /* bit 1 << enum muc_role: its presence is not broadcast */
     uint32_t large_above;  /* with more people, only the moderators' is; 0: no limit */
+    bool limits_mentions;  /* only moderators may mention everybody or a team */
 };
 
 /* Parses a submitted form; an absent field leaves its bit unset. Returns 0; or ERR_PROTOCOL

@@ -71,6 +71,8 @@ static struct xml_node *muc_info_form(struct arena *arena, const struct muc_info
     if (!span_is_none(info->subject))
         dataform_add_field(arena, form, "muc#roominfo_subject", "text-single", info->subject);
     dataform_add_bool(arena, form, "muc#roominfo_subjectmod", c->can_change_subject);
+    if (c->limits_mentions)
+        dataform_add_bool(arena, form, "{urn:presenced:muc:0}limit_mentions", true);
     if (info->avatar_count == 0)
         return form;
     struct xml_node *hashes =

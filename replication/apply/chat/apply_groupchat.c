@@ -73,6 +73,8 @@ static enum refusal groupchat_post(struct apply *a, const struct groupchat *g)
     Store__MessagePut put = *c;
     if (config->is_open && apply_has_level(a, LEVEL_CONVERSATIONS))
         put.kind |= READ_CONVERSATION_SENDER_SHOWN;
+    if (config->limits_mentions && g->right.role < ROOM_PRIVILEGE_MODERATOR)
+        put.kind |= READ_CONVERSATION_NO_GROUPS;
     const bool is_archived = is_for_all && c->class_ == STORE__MESSAGE_CLASS__KEEP &&
                              read_room_archives(g->room.row, c->is_unarchived);
     apply_message_put_in_room(a, &put, g->room.name, &groupchat, is_archived);

@@ -222,6 +222,8 @@ static enum refusal room_check(struct apply *a, struct room_change *ch)
     if ((c->config || c->vcard || c->is_destroyed) &&
         ch->by.affiliation != ROOM_PRIVILEGE_OWNER)
         return REFUSAL_NOT_ALLOWED;
+    if ((c->pin || c->unpin) && !room_privilege_may_set_subject(ch->by, ch->room.row->config))
+        return REFUSAL_NOT_ALLOWED;
     if (read_room_is_held(ch->room.row) &&
         (c->is_destroyed || (c->config && !room_suits_hold(c->config))))
         return REFUSAL_HELD;
@@ -458,13 +460,31 @@ static void room_set_subject(struct apply *a, struct room_change *ch)
         read_room_archives(ch->room.row, ch->command->subject->is_unarchived));
 }
 
-/* XEP-0486: occupants are notified as for a configuration change. */
-static void room_set_vcard(struct apply *a, struct room_change *ch)
+/* A full list loses its oldest entry. */
+static void room_set_pins(struct apply *a, Store__RoomRow *row, const Store__RoomChange *c)
+{
+    uint64_t *pinned = arena_zeroed(a->arena, (row->n_pinned + 1) * sizeof(*pinned));
+    size_t count = 0;
+
+    for (size_t i = 0; i < row->n_pinned; i++)
+        if (row->pinned[i] != c->pin && row->pinned[i] != c->unpin)
+            pinned[count++] = row->pinned[i];
+    if (c->pin)
+        pinned[count++] = c->pin;
+    row->n_pinned = MIN(count, (size_t)READ_ROOM_PINS_MAX);
+    row->pinned = pinned + count - row->n_pinned;
+}
+
+/* Occupants are notified of a vCard (XEP-0486) or a pin as of a configuration change. */
+static void room_set_details(struct apply *a, struct room_change *ch)
 {
     Store__RoomEvent event =
         room_event(ch, STORE__ROOM_EVENT__CAUSE__CAUSE_UNSPECIFIED, ch->command->reason);
 
-    apply_room_row_set_vcard(a, &ch->room, ch->command->vcard);
+    if (ch->command->vcard)
+        apply_room_row_set_vcard(a, &ch->room, ch->command->vcard);
+    if (ch->command->pin || ch->command->unpin)
+        room_set_pins(a, ch->room.row, ch->command);
     ch->room.row->config_index = a->index;
     event.config = ch->room.row->config;
     apply_occupant_notify(a, &ch->room, STORE__FEED_ROW__KIND__ROOM_CONFIGURED, &event);
@@ -591,8 +611,8 @@ void apply_room_change(struct apply *a, const Store__RoomChange *c)
         room_set_archive(a, &ch);
     if (c->subject)
         room_set_subject(a, &ch);
-    if (c->vcard)
-        room_set_vcard(a, &ch);
+    if (c->vcard || c->pin || c->unpin)
+        room_set_details(a, &ch);
     if (c->subject || c->archive || c->n_added_teams + c->n_removed_teams > 0)
         apply_event_room_changed(a, ch.room.name, SPAN_NONE);
     if ((c->config || c->is_created) && apply_peers(a)->n_ids > 0) {

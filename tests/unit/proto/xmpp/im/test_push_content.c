@@ -2,6 +2,7 @@
 /* push_content: which messages wake a device, and which mention a user. */
 #include "tests/support/xml_text.h"
 
+#include "proto/xmpp/im/mention.h"
 #include "proto/xmpp/im/push_content.h"
 
 #define MESSAGE(in) "<message>" in "</message>"
@@ -49,7 +50,9 @@ static void content_case_holds(void **state)
 
     assert_string_equal(push_content_name(content.kind), t->kind);
     assert_true(span_is(content.text, t->text));
-    assert_int_equal(push_content_mentions(message, SPAN("bob@im.test"), SPAN("Bobby"), &arena),
+    const struct mention_text text = mention_read(message, &arena);
+    assert_int_equal(mention_refers_to(&text, SPAN("bob@im.test"), SPAN("Bobby")) ||
+                         mention_has_word(&text, SPAN("Bobby")),
                      t->mentions);
     arena_done(&arena);
 }

@@ -1,0 +1,135 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/xmpp/iq/room_mention.h"
+
+#include "base/util/cleanup.h"
+#include "base/util/decimal.h"
+#include "node/im/core/im.h"
+#include "replication/read/read_conversation.h"
+#include "replication/read/read_room.h"
+#include "replication/read/read_team.h"
+
+/* FNV-1a. A collision costs or adds one mention. */
+static uint64_t mentioned_digest(struct span one, struct span other)
+{
+    uint64_t digest = UINT64_C(0xcbf29ce484222325) + one.size;
+
+    for (size_t i = 0; i < one.size + other.size; i++)
+        digest = (digest ^ (uint8_t)(i < one.size ? one.ptr[i] : other.ptr[i - one.size])) *
+                 UINT64_C(0x100000001b3);
+    return digest;
+}
+
+struct span room_mention_default_nick(struct span user, struct arena *arena)
+{
+    CLEANUP(strbuf_done) struct strbuf nick = {0};
+
+    strbuf_printf(&nick, "@%.*s", SPAN_ARG(span_first(user, span_index(user, '@'))));
+    return arena_copy(arena, strbuf_span(&nick));
+}
+
+static void mentioned_take_occupant(struct room_mention *who, const Store__RoomOccupantRow *row)
+{
+    if (who->entered && who->entered < row->entered)
+        return;
+    who->entered = row->entered;
+    who->occupant_nick_size = MIN(strlen(row->nick), sizeof(who->occupant_nick));
+    memcpy(who->occupant_nick, row->nick, who->occupant_nick_size);
+}
+
+/* Returns whether the user is in the room. A peer's user has no session here. */
+static bool mentioned_look_up(struct room_mention *who)
+{
+    READ_OWNED Store__UserRow *account = NULL;
+
+    if (who->is_looked_up)
+        return who->entered > 0;
+    who->is_looked_up = true;
+    READ_EACH (read_sessions_of, it, who->view, who->user, NULL) {
+        READ_OWNED Store__RoomOccupantRow *row = NULL;
+        if (read_room_occupant(who->view, who->room,
+                               span_of(it.row->session_id.data, it.row->session_id.len),
+                               &row) == 1)
+            mentioned_take_occupant(who, row);
+    }
+    if (!who->entered && read_user(who->view, who->user, &account) != 1)
+        READ_EACH (read_room_occupants, it, who->view, who->room, NULL)
+            if (span_equal(im_bare(span_text(it.row->address)), who->user))
+                mentioned_take_occupant(who, it.row);
+    return who->entered > 0;
+}
+
+/* The nickname by which an occupant JID means the user. A namesake has another. */
+static struct span mentioned_occupant_nick(struct room_mention *who)
+{
+    if (mentioned_look_up(who))
+        return span_of(who->occupant_nick, who->occupant_nick_size);
+    if (!span_has_prefix(who->nick, SPAN("@")))
+        return who->nick;
+    return who->name.size ? who->name : span_from(who->nick, 1);
+}
+
+/* A mirror and another server's room have other IDs, so there the reply's `to` counts. */
+static bool mentioned_by_reply(struct room_mention *who, const Store__MessageRow *m,
+                               const struct mention_text *text)
+{
+    READ_OWNED Store__MessageRow *original = NULL;
+    const struct span nick = im_resource(text->reply_to);
+    uint64_t index = 0;
+
+    if (m->room && !m->room->host_index && decimal_u64(text->reply_id, &index) == 0 &&
+        read_message(who->view, index, &original) == 1 && original->room &&
+        span_equal(im_bare(span_text(original->to)), who->room))
+        return span_equal(im_bare(span_text(original->from)), who->user);
+    return span_equal(im_bare(text->reply_to), who->user) ||
+           (nick.size && span_equal(nick, mentioned_occupant_nick(who)));
+}
+
+static bool mentioned_in_group(struct room_mention *who, const Store__MessageRow *m,
+                               uint64_t index, const struct mention_text *text)
+{
+    if (!text->has_at || (m->kind & READ_CONVERSATION_NO_GROUPS))
+        return false;
+    if (text->has_all || (text->has_here && mentioned_look_up(who) && who->entered < index))
+        return true;
+    if (m->room && !m->room->host_index) /* a peer's teams are other teams */
+        READ_EACH (read_team_of, it, who->view, who->user, NULL)
+            if (mention_has_at(text, it.team))
+                return true;
+    return false;
+}
+
+bool room_mention_is_in(struct room_mention *who, const Store__MessageRow *m, uint64_t index,
+                        const struct mention_text *text)
+{
+    const struct span id = span_first(who->user, span_index(who->user, '@'));
+
+    return (!span_has_prefix(who->nick, SPAN("@")) && mention_has_word(text, who->nick)) ||
+           mention_has_word(text, who->name) || mention_has_at(text, id) ||
+           mention_refers_to(text, who->user,
+                             text->has_occupant_reference ? mentioned_occupant_nick(who)
+                                                          : who->nick) ||
+           mentioned_in_group(who, m, index, text) ||
+           (text->reply_id.size && mentioned_by_reply(who, m, text));
+}
+
+struct room_mention_edit *room_mention_edit_of(struct room_mention_edits *edits,
+                                               const Store__MessageRow *m, struct span id)
+{
+    const uint64_t digest =
+        edits->count ? mentioned_digest(im_bare(span_text(m->from)), id) : 0;
+
+    for (size_t i = 0; i < edits->count; i++)
+        if (edits->list[i].digest == digest)
+            return &edits->list[i];
+    return NULL;
+}
+
+struct room_mention_edit *room_mention_edit_add(struct room_mention_edits *edits,
+                                                const Store__MessageRow *m, struct span id)
+{
+    if (edits->count == ROOM_MENTION_EDITS_MAX || room_mention_edit_of(edits, m, id))
+        return NULL;
+    edits->list[edits->count] =
+        (struct room_mention_edit){.digest = mentioned_digest(im_bare(span_text(m->from)), id)};
+    return &edits->list[edits->count++];
+}

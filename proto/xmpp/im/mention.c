@@ -1,0 +1,141 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "proto/xmpp/im/mention.h"
+
+#include <strings.h>
+
+#include "base/util/decimal.h"
+#include "proto/xmpp/core/xmpp_ns.h"
+
+#define MENTION_NS_REFERENCE "urn:xmpp:reference:0"
+#define MENTION_NS_REPLY     "urn:xmpp:reply:0"
+#define MENTION_NS_FALLBACK  "urn:xmpp:fallback:0"
+
+enum { MENTION_REFERENCES_MAX = 200 }; /* whose spans are left out; each costs one pass */
+
+/* Only ASCII counts: in Korean and Japanese, a suffix follows a name without a blank. */
+static bool mention_is_word_at(struct span text, size_t at)
+{
+    const int c = at < text.size ? text.ptr[at] : ' ';
+    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
+}
+
+static bool mention_is_name_at(struct span text, size_t at, struct span name)
+{
+    return name.size && name.size <= text.size - at &&
+           strncasecmp(text.ptr + at, name.ptr, name.size) == 0 &&
+           !mention_is_word_at(text, at + name.size);
+}
+
+bool mention_has_word(const struct mention_text *text, struct span name)
+{
+    for (size_t at = 0; at < text->words.size; at++)
+        if ((at == 0 || !mention_is_word_at(text->words, at - 1)) &&
+            mention_is_name_at(text->words, at, name))
+            return true;
+    return false;
+}
+
+bool mention_has_at(const struct mention_text *text, struct span name)
+{
+    const struct span words = text->words;
+
+    for (size_t at = 0; text->has_at && at < words.size; at++) {
+        const size_t end = at + 1 + name.size;
+        if (words.ptr[at] == '@' && (at == 0 || !mention_is_word_at(words, at - 1)) &&
+            mention_is_name_at(words, at + 1, name) &&
+            !(mention_is_word_at(words, end + 1) && strchr("-_.@", words.ptr[end])))
+            return true;
+    }
+    return false;
+}
+
+/* The address that a mention refers to, or SPAN_NONE. */
+static struct span mention_address(const struct xml_node *reference)
+{
+    const struct span scheme = SPAN("xmpp:"), uri = xml_node_attr(reference, "uri");
+
+    return span_is(xml_node_attr(reference, "type"), "mention") && span_has_prefix(uri, scheme)
+               ? span_from(uri, scheme.size)
+               : SPAN_NONE;
+}
+
+bool mention_refers_to(const struct mention_text *text, struct span user, struct span nick)
+{
+    for (const struct xml_node *n =
+             xml_node_child(text->message, "reference", MENTION_NS_REFERENCE);
+         n; n = xml_node_next(n, "reference", MENTION_NS_REFERENCE)) {
+        const struct span address = mention_address(n);
+        const size_t slash = span_index(address, '/');
+        if (address.size &&
+            (slash < address.size ? span_equal(span_from(address, slash + 1), nick)
+                                  : span_equal(address, user)))
+            return true;
+    }
+    return false;
+}
+
+/* Blanks the element's range, which counts code points of the body (XEP-0426). */
+static void mention_blank_range(const struct xml_node *n, const char *start, struct span body,
+                                char *words)
+{
+    uint64_t begin = 0, end = 0, count = 0;
+
+    if (decimal_u64(xml_node_attr(n, start), &begin) < 0 ||
+        decimal_u64(xml_node_attr(n, "end"), &end) < 0)
+        return;
+    for (size_t at = 0; at < body.size && count <= end; at++) {
+        count += (body.ptr[at] & 0xc0) != 0x80;
+        if (count > begin && count <= end)
+            words[at] = ' ';
+    }
+}
+
+static void mention_blank_links_and_quotes(struct span body, char *words)
+{
+    bool is_quote = false, is_link = false;
+
+    for (size_t at = 0; at < body.size; at++) {
+        const unsigned char c = (unsigned char)body.ptr[at];
+        is_quote =
+            c != '\n' && (is_quote || (c == '>' && (at == 0 || body.ptr[at - 1] == '\n')));
+        is_link = c > ' ' && c < 0x80 &&
+                  (is_link || span_has_prefix(span_from(body, at), SPAN("://")));
+        if (is_quote || is_link)
+            words[at] = ' ';
+    }
+}
+
+struct mention_text mention_read(const struct xml_node *message, struct arena *arena)
+{
+    const struct xml_node *element = xml_node_child(message, "body", XMPP_NS_CLIENT);
+    const struct xml_node *reply = xml_node_child(message, "reply", MENTION_NS_REPLY);
+    const struct xml_node *n = xml_node_child(message, "fallback", MENTION_NS_FALLBACK);
+    const struct span body =
+        element ? span_first(xml_node_text(element, arena), MENTION_TEXT_MAX) : SPAN("");
+    char *words = arena_text(arena, body);
+    struct mention_text text = {.message = message, .words = span_of(words, body.size)};
+
+    mention_blank_links_and_quotes(body, words);
+    while (n && !span_is(xml_node_attr(n, "for"), MENTION_NS_REPLY))
+        n = xml_node_next(n, "fallback", MENTION_NS_FALLBACK);
+    if (n && xml_node_child(n, "body", MENTION_NS_FALLBACK))
+        mention_blank_range(xml_node_child(n, "body", MENTION_NS_FALLBACK), "start", body,
+                            words);
+    n = xml_node_child(message, "reference", MENTION_NS_REFERENCE);
+    for (size_t i = 0; n && i < MENTION_REFERENCES_MAX; i++) {
+        const struct span address = mention_address(n);
+        if (address.size)
+            mention_blank_range(n, "begin", body, words);
+        text.has_occupant_reference |= span_index(address, '/') < address.size;
+        n = xml_node_next(n, "reference", MENTION_NS_REFERENCE);
+    }
+    text.reply_id = reply ? xml_node_attr(reply, "id") : SPAN_NONE;
+    text.reply_to = reply ? xml_node_attr(reply, "to") : SPAN_NONE;
+    text.has_at = span_index(text.words, '@') < text.words.size;
+    /* The last two are Slack's, which webhooks pass on. */
+    text.has_all = mention_has_at(&text, SPAN("all")) ||
+                   mention_has_at(&text, SPAN("channel")) ||
+                   mention_has_at(&text, SPAN("everyone"));
+    text.has_here = mention_has_at(&text, SPAN("here"));
+    return text;
+}

@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What a room's message says about whom it addresses: references (XEP-0372), a reply
+ * (XEP-0461), and names in its text. Pure. */
+#pragma once
+
+#include "proto/xml/xml_node.h"
+
+enum { MENTION_TEXT_MAX = 64 * 1024 }; /* bytes of a body that are searched */
+
+struct mention_text {
+    const struct xml_node *message;
+    /* The body without links, quotations, and the spans that a reference gives to one person.
+     */
+    struct span words;
+    struct span reply_id, reply_to;
+    bool has_at, has_all, has_here, has_occupant_reference;
+};
+
+/* message: the element that holds the stanza's children. */
+struct mention_text mention_read(const struct xml_node *message, struct arena *arena);
+
+/* Whether a reference names the user's bare JID, or an occupant with the nickname. */
+bool mention_refers_to(const struct mention_text *text, struct span user, struct span nick);
+/* Whether the name is a word of the text. The case of ASCII letters is ignored. */
+bool mention_has_word(const struct mention_text *text, struct span name);
+/* The same for "@NAME", unless that only begins a longer name. */
+bool mention_has_at(const struct mention_text *text, struct span name);
