@@ -112,8 +112,15 @@ def chat_build() -> str:
 def chat_files(modules: pathlib.Path) -> dict[str, bytes]:
     # The scripts share no chunk, because nodes of two releases may serve one page.
     scripts = ("chat=main.tsx", "call=call/session.ts", "worker=service_worker.ts")
-    options = ("--jsx=automatic", "--jsx-import-source=preact", f'--define:BUILD="{chat_build()}"')
+    languages = sorted((CHAT / "languages").glob("*.json"))
+    options = (
+        "--jsx=automatic",
+        "--jsx-import-source=preact",
+        f'--define:BUILD="{chat_build()}"',
+        f"--define:LANGUAGES={json.dumps([path.stem for path in languages])}",
+    )
     files = bundle(modules, CHAT, *scripts, *options)
+    files |= {f"language-{path.name}": path.read_bytes() for path in languages}
     files |= {name: (CHAT / name).read_bytes() for name in ("manifest.json", "icon.png")}
     emojis = json.loads((modules / "unicode-emoji-json/data-by-emoji.json").read_bytes())
     names = [
@@ -122,9 +129,8 @@ def chat_files(modules: pathlib.Path) -> dict[str, bytes]:
         if float(about["emoji_version"]) <= EMOJI_VERSION_MAX
     ]
     files["emoji.json"] = json.dumps(names, ensure_ascii=False, separators=(",", ":")).encode()
-    files["licenses.txt"] = licences(
-        modules, ["lucide-preact", "preact", "sdp", "strophe.js", "unicode-emoji-json"]
-    )
+    libraries = "linkify-it lucide-preact preact sdp strophe.js uc.micro unicode-emoji-json"
+    files["licenses.txt"] = licences(modules, libraries.split())
     return {f"chat/{name}": data for name, data in files.items()}
 
 

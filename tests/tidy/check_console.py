@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""tsc, eslint and Prettier on the console and the web client, and whether their Korean texts are
-complete. With --format, it only rewrites the sources with Prettier."""
+"""tsc, eslint and Prettier on the console and the web client, and whether their translations fit
+the English texts. With --format, it only rewrites the sources with Prettier."""
 
 import json
 import re
@@ -19,24 +19,28 @@ sys.path.insert(0, str(ROOT / "deploy/cmake"))
 import api_types
 from browser import tools
 
+ARGUMENT = re.compile(r"\{\d\}")
 TRANSLATED = re.compile(r'\bt\(\s*"([^"]+)"')
 
 
-def catalog_faults(folder):
-    """The English catalog is the texts in t("...") calls; they are the keys of the Korean one."""
-    korean = json.loads((folder / "ko.json").read_text())
+def catalog_faults(folder, catalog, must_be_complete=True):
+    """The English texts are those in t("...") calls; they are the keys of the other catalogs.
+    A translation may have a text for each plural form."""
+    translations = json.loads(catalog.read_text())
     sources = [path for path in folder.rglob("*.ts*") if "node_modules" not in path.parts]
     english = {text for path in sources for text in TRANSLATED.findall(path.read_text())}
-    for text in sorted(english - korean.keys()):
-        yield f"ko.json lacks: {text}"
-    for text, translation in korean.items():
-        if not translation or set(re.findall(r"\{\d\}", text)) != set(
-            re.findall(r"\{\d\}", translation)
+    for text in sorted(english - translations.keys() if must_be_complete else []):
+        yield f"{catalog.name} lacks: {text}"
+    for text, translation in translations.items():
+        forms = translation if isinstance(translation, dict) else {"other": translation}
+        arguments = set(ARGUMENT.findall(text))
+        if not forms.get("other") or any(
+            set(ARGUMENT.findall(form)) != arguments for form in forms.values()
         ):
-            yield f"ko.json is empty or has other arguments for: {text}"
-        # Shorter keys may be states and field names, which come from the server.
-        if text not in english and len(text.split()) > 5:
-            yield f"ko.json has an unused text: {text}"
+            yield f"{catalog.name} is empty or has other arguments for: {text}"
+        # The console's shorter keys may be states and field names, which come from the server.
+        if text not in english and (folder == CHAT or len(text.split()) > 5):
+            yield f"{catalog.name} has an unused text: {text}"
 
 
 def prettier(mode):
@@ -48,7 +52,9 @@ def prettier(mode):
 def main():
     if sys.argv[1:] == ["--format"]:
         return prettier("--write")
-    faults = [*catalog_faults(WEB), *catalog_faults(CHAT)]
+    faults = list(catalog_faults(WEB, WEB / "ko.json"))
+    for catalog in sorted((CHAT / "languages").glob("*.json")):
+        faults += catalog_faults(CHAT, catalog, catalog.stem == "ko")
     if prettier("--check"):
         faults.append("to format the sources: tests/tidy/check_console.py --format")
     print("\n".join(faults))

@@ -2,18 +2,20 @@
 // The service worker: shows push messages, and handles clicks on notifications. It has no cache and does not
 // handle requests, so it stores nothing and cannot serve an old page.
 import { bare, resourceOf } from "./model/jid";
+import { isSharingScreen } from "./model/sharing";
 import type { Target } from "./state/worker";
 
 /** The payload of push_provider.c. */
 interface Push {
   type?: string;
   sender?: string;
+  /** The sender's name. */
+  title?: string;
   text?: string;
 }
 
 interface Page {
   url: string;
-  focused: boolean;
   focus(): Promise<unknown>;
   postMessage(target: Target): void;
 }
@@ -39,9 +41,14 @@ async function openPages(): Promise<Page[]> {
   return all.filter(({ url }) => url.split(/[?#]/)[0] === self.registration.scope);
 }
 
-async function showPush({ type, sender = "", text = "New message" }: Push): Promise<void> {
-  const pages = await openPages();
-  if (pages.some(({ focused }) => focused)) return;
+/** Always: Safari ends the subscription of a worker that shows nothing. */
+async function showPush({
+  type,
+  sender = "",
+  title = sender,
+  text = "New message",
+}: Push): Promise<void> {
+  const [pages, isSharing] = await Promise.all([openPages(), isSharingScreen()]);
   const [jid, isCall, isMissed] = [bare(sender), type === "call", type === "missed-call"];
   const isRoom = type === "room" || type === "mention";
   // The page lists invitations and contact requests by itself.
@@ -53,13 +60,13 @@ async function showPush({ type, sender = "", text = "New message" }: Push): Prom
     address: hasConversation ? { jid, kind: isRoom ? "room" : "chat" } : undefined,
   };
   const options = {
-    body: sender && text,
+    body: isSharing ? "" : title && text,
     tag: isCall || isMissed ? "call" : jid || "push",
     data,
     icon: "icon.png",
     renotify: true,
   };
-  await self.registration.showNotification(sender || text, options);
+  await self.registration.showNotification(isSharing ? "New message" : title || text, options);
   if (pages.length === 0) await navigator.setAppBadge?.();
 }
 

@@ -109,6 +109,11 @@ export function toContents(sdp: string, author: Role): Tag[] {
     );
 }
 
+/** Of all media sections, in their order. */
+export function toNames(sdp: string): string[] {
+  return SDP.getMediaSections(sdp).map(SDP.getMid);
+}
+
 export function toGroups(sdp: string): Tag[] {
   return SDP.matchPrefix(sdp, "a=group:BUNDLE ").map((line) =>
     tag(
@@ -148,6 +153,30 @@ export function toCandidate(line: string, id: string): Tag {
     "rel-addr": relatedAddress,
     "rel-port": relatedPort,
   });
+}
+
+/**
+ * The other party's content, without the codecs and header extensions that the own one lacks. Jingle never
+ * repeats a content, so this one stands for it in each later offer and answer, and an answer may have only
+ * what was offered (RFC 3264, RFC 8285). Without an own content, it becomes a rejected one.
+ */
+export function narrow(content: Tag, own: Tag | undefined): Tag {
+  const rtp = first(content, "description");
+  if (!rtp || !own) return { ...content, children: all(content, "description") };
+  const keyOf = ({ name, attributes: a }: Tag) =>
+    `${name} ${a.id} ${a.uri} ${a.name?.toLowerCase()}`;
+  const offered = new Set(first(own, "description")?.children.map(keyOf));
+  // An answer may give a codec another number.
+  const hasCommon = all(rtp, "payload-type").some((one) => offered.has(keyOf(one)));
+  const children = rtp.children.filter(
+    (one) =>
+      offered.has(keyOf(one)) ||
+      !(one.name === "rtp-hdrext" || (one.name === "payload-type" && hasCommon)),
+  );
+  return {
+    ...content,
+    children: content.children.map((one) => (one === rtp ? { ...rtp, children } : one)),
+  };
 }
 
 // ---- To SDP
@@ -221,18 +250,21 @@ export interface Options {
   author: Role;
   isBundled: boolean;
   version: number;
-  /** Replaces the contents' DTLS role. */
-  setup?: string;
+  /** Replaces a content's DTLS role. */
+  setupOf?: (content: Tag) => string | undefined;
 }
 
 /** Without candidates. A content without a transport becomes a rejected media section. */
-export function toSdp(contents: Tag[], { author, isBundled, version, setup }: Options): string {
+export function toSdp(
+  contents: Tag[],
+  { author, isBundled, version, setupOf }: Options,
+): string {
   const names = contents
     .filter((one) => first(one, "transport"))
     .map(({ attributes }) => attributes.name);
   return [
     SDP.writeSessionBoilerplate("1", version, "-"),
     isBundled ? `a=group:BUNDLE ${names.join(" ")}\r\n` : "",
-    ...contents.map((content) => mediaSection(content, author, setup)),
+    ...contents.map((content) => mediaSection(content, author, setupOf?.(content))),
   ].join("");
 }

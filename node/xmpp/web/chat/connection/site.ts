@@ -32,6 +32,8 @@ interface Site {
   hasCalls: boolean;
   isRelayOnly: boolean;
   hasPrivateFiles: boolean;
+  /** With "{id}" for a new meeting's name; empty if there is no such service. */
+  meetingUrl?: string;
   /** The Web Push app, and its public key. */
   push?: { app: string; key: string };
   company: string;

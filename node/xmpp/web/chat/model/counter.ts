@@ -208,6 +208,15 @@ export class Counter {
         kind === "retraction" &&
         !messages.some((one) => one.kind === "tombstone" && one.target === id),
     );
+    // An edit may add a mention to a message that was read, or remove one that the snapshot counts.
+    const editsMention = since.some(
+      ({ kind, author, stanzaId, isMention }) =>
+        this.isRoom &&
+        kind === "correction" &&
+        author !== ME &&
+        index(stanzaId) > position &&
+        (isMention !== false || base.mentions > 0),
+    );
     const isPartlyRead = !isBaseRead && base.unread > 0 && position > index(base.displayed);
     const firstId = isBaseRead || base.unread === 0 ? unread[0]?.stanzaId : base.firstUnreadId;
     return {
@@ -221,6 +230,7 @@ export class Counter {
       isInDoubt:
         !this.snapshot ||
         retractsOlder ||
+        editsMention ||
         isPartlyRead ||
         mentions.includes(undefined) ||
         since.length > SINCE_MAX ||

@@ -66,6 +66,7 @@ class Folder {
       Object.assign(message, {
         body: item.body,
         mentions: item.mentions,
+        isMention: item.isMention,
         isUnstyled: item.isUnstyled,
         isEdited: true,
       });

@@ -50,7 +50,8 @@ export interface Item {
   target?: string;
   isModerated?: boolean;
   emojis?: string[];
-  reply?: { id: string; quote: string };
+  /** to: the address of the original's author. */
+  reply?: { id: string; quote: string; to?: string };
   file?: SharedFile;
   call?: CallSignal;
   /** The sender asks that the body is not styled (XEP-0393, 7). */

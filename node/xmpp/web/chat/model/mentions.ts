@@ -22,9 +22,12 @@ export function codePoints(text: string): number {
   return [...text].length;
 }
 
-/** Finds "@Name" for each of these people. The longest name wins. */
-export function findMentions(body: string, people: Named[]): Reference[] {
-  const present = people
+/**
+ * Finds "@Name" for each of these people. The longest name wins. chosen: those whom the user has picked, in
+ * that order, which tells namesakes apart. A name that stays ambiguous gets no reference.
+ */
+export function findMentions(body: string, people: Named[], chosen: Named[] = []): Reference[] {
+  const present = [...chosen, ...people]
     .filter(({ name }) => name && body.includes(`@${name}`))
     .sort((a, b) => b.name.length - a.name.length);
   if (present.length === 0) return [];
@@ -32,14 +35,26 @@ export function findMentions(body: string, people: Named[]): Reference[] {
     `${WORD_START}@(${present.map(({ name }) => escapePattern(name)).join("|")})${WORD_END}`,
     "gu",
   );
-  return [...body.matchAll(pattern)].map((match) => {
+  const found = [...body.matchAll(pattern)];
+  return found.flatMap((match) => {
+    const same = found.filter((one) => one[1] === match[1]);
+    const picked = chosen.filter(({ name }) => name === match[1]).slice(-same.length);
+    const named = people.filter(({ name }) => name === match[1]);
+    const meant =
+      picked[same.indexOf(match)] ?? picked.at(-1) ?? (named[1] ? undefined : named[0]);
     const begin = codePoints(body.slice(0, match.index));
-    return {
-      jid: present.find(({ name }) => name === match[1])!.jid,
-      begin,
-      end: begin + codePoints(match[0]),
-    };
+    return meant ? [{ jid: meant.jid, begin, end: begin + codePoints(match[0]) }] : [];
   });
+}
+
+export const EVERYBODY = ["all", "here", "channel", "everyone"];
+
+/** Whether "@NAME" stands outside links and quotations. These are the rules of mention.c. */
+export function hasGroupMention(body: string, groups: string[]): boolean {
+  const names = groups.map(escapePattern).join("|");
+  return new RegExp(`(?<![a-z0-9])@(?:${names})(?![-_.@]?[a-z0-9])`, "i").test(
+    body.replace(/^>.*|:\/\/[!-\x7f]*/gm, " "),
+  );
 }
 
 /** The keywords that occur in the body, as they are written there. */

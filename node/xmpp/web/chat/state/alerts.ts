@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The sound, desktop notifications and the tab's title. Do Not Disturb silences the first two.
+// The sound, desktop notifications and the tab's title. Do Not Disturb and quiet hours silence the first two.
 import { t } from "../i18n";
 import type { Item } from "../model/item";
 import { findKeywords } from "../model/mentions";
@@ -13,8 +13,8 @@ import { type Invitation, preferences, setPreferences } from "./preferences";
 import { stateOf } from "./presence";
 import { isSilenced } from "./status";
 import { toast } from "./store";
-import { isAttentive, isReading } from "./view";
-import { closeNotifications, notify } from "./worker";
+import { isAttentive, isReading, view } from "./view";
+import { closeNotifications, mayPlay, notify } from "./worker";
 
 const QUIET_MS = 2000; // between two sounds, in all tabs together
 const NAME_MS = 300; // for the sender's name to arrive, and for another tab to mark the message as read
@@ -69,11 +69,26 @@ function once(name: string, action: () => void): void {
 
 /** id: the same in every tab. */
 function alert(address: Address, title: string, body: string, id = ""): void {
+  const { hasSound } = preferences;
   if (isSilenced()) return;
-  // A tab that the user has never touched may not play.
-  if (preferences.hasSound && navigator.userActivation.hasBeenActive) once("sound", playSound);
-  if (window.Notification?.permission === "granted" && !isAttentive())
-    once(`alert ${address.jid} ${id}`, () => notify(address, title, body));
+  if (hasSound && mayPlay()) once("sound", playSound);
+  if (
+    window.Notification?.permission === "granted" &&
+    (!isAttentive() || (hasSound && !mayPlay()))
+  )
+    once(`alert ${address.jid} ${id}`, () => void notify(address, { title, body, hasSound }));
+}
+
+export function alertMissedCall(jid: string): void {
+  toast(t("Missed call from {0}", nameOf(jid)));
+  alert({ jid, kind: "chat" }, nameOf(jid), t("Missed call"), "missed");
+  notified.add(jid);
+}
+
+export function alertFailedUpload(conversation: Conversation, name: string): void {
+  const text = t("{0} could not be sent to {1}.", name, conversation.title);
+  if (view.open !== conversation) toast(text, true);
+  if (!isReading(conversation)) alert(conversation, t("The upload failed."), text, name);
 }
 
 /** Which messages notify, unless it is muted. */
@@ -104,6 +119,21 @@ export async function alertMessage(conversation: Conversation, item: Item): Prom
     summarize(item),
     stanzaId ?? id,
   );
+}
+
+/** Call it before the timeline has the edit. It alerts if it adds a mention. */
+export async function alertEdit(
+  conversation: Conversation,
+  item: Item,
+  decided: Promise<void>,
+): Promise<void> {
+  const former = conversation.timeline.messages.findLast(
+    ({ id, author }) => id === item.target && author === item.author,
+  );
+  await decided;
+  if (!item.isMention || former?.isMention) return;
+  await refresh(conversation.jid).catch(() => {});
+  if (conversation.counter.summary.mentions > 0) await alertMessage(conversation, item);
 }
 
 export async function alertInvitation(

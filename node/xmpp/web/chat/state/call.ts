@@ -9,22 +9,38 @@ import { NS, stx } from "../connection/xml";
 import { t } from "../i18n";
 import type { CallSignal } from "../model/call";
 import { bare } from "../model/jid";
+import { beginSharing } from "../model/sharing";
+import { alertMissedCall, playSound } from "./alerts";
 import { loadScript, openDevice, openScreen, readIceServers, ring } from "./call_media";
 import { explain, iq, newId, NoAnswer, quietly, report, send, stream } from "./client";
 import { conversationOf } from "./conversation";
 import { refresh } from "./inbox";
 import { nameOf } from "./people";
+import { stateOf } from "./presence";
 import { isSilenced, setOnCall } from "./status";
 import { changed, changedNow, toast } from "./store";
 import { openConversation } from "./view";
-import { CALL_TAG, closeNotifications, notify } from "./worker";
+import { CALL_TAG, closeNotifications, mayPlay, notify } from "./worker";
 
 export const RING_MS = 60_000;
 const INITIATE_MS = 30_000; // from the user's answer to the caller's session-initiate
 const NAME_MS = 300; // for the caller's name to arrive
 
+/** What a call begins with, besides the microphone. */
+export type Picture = "camera" | "screen" | undefined;
+
+/** A proposal that has arrived during another call. */
+export interface Waiting {
+  id: string;
+  from: string;
+  hasVideo: boolean;
+  /** When it stops ringing. */
+  until: number;
+}
+
 export const calls = {
   current: undefined as Call | undefined,
+  next: undefined as Waiting | undefined,
   /** Why the last call failed. It stays until the user dismisses it. */
   problem: "",
 };
@@ -52,6 +68,8 @@ export function sendSignal(to: string, { id, action, hasVideo, reason }: CallSig
 export class Call {
   /** "preparing": the devices are being opened. "calling": proposed. "ringing": a device alerts the callee. */
   phase: "preparing" | "calling" | "ringing" | "answered" = "preparing";
+  /** The callee is on another call. */
+  isBusy = false;
   connectedAt?: number;
   session?: Session;
   microphone?: MediaStreamTrack;
@@ -62,6 +80,7 @@ export class Call {
   private relays: string[] = [];
   private timer = 0;
   private stopRinging = () => {};
+  private endSharing = () => {};
 
   /** peer: a full JID, except in an outgoing call that no device has answered. */
   constructor(
@@ -76,6 +95,10 @@ export class Call {
 
   get name(): string {
     return nameOf(bare(this.peer));
+  }
+
+  get isOffered(): boolean {
+    return this.phase === "ringing" && !this.isOutgoing;
   }
 
   private get isOver(): boolean {
@@ -113,7 +136,11 @@ export class Call {
     if (track) {
       track.enabled = this[source]?.enabled ?? true;
       track.onended = () =>
-        source === "microphone" ? report(this.reopen(source)) : this.use(source);
+        source === "microphone" ? void this.tryOpen(source) : this.use(source);
+    }
+    if (source === "screen") {
+      this.endSharing();
+      if (track) this.endSharing = beginSharing();
     }
     this[source]?.stop();
     this[source] = track;
@@ -129,8 +156,18 @@ export class Call {
     this.use(source, await openDevice(source === "camera" ? "video" : "audio"));
   }
 
+  /** The call goes on without a device that cannot be opened. */
+  private async tryOpen(source: "microphone" | "camera"): Promise<void> {
+    if (this.isOver) return;
+    await this.reopen(source).catch((error: unknown) => {
+      this.use(source);
+      toast(explain(error), true);
+    });
+  }
+
   toggleMicrophone(): void {
     if (this.microphone) this.microphone.enabled = !this.microphone.enabled;
+    else report(this.reopen("microphone"));
     this.sendTracks();
   }
 
@@ -141,14 +178,13 @@ export class Call {
 
   // ---- The start
 
-  /** Without a camera the call goes on with audio. */
-  private async prepare(wantsCamera: boolean): Promise<void> {
+  private async prepare(picture: Picture): Promise<void> {
+    if (picture === "screen") await this.toggle(picture); // browsers allow it only right after the click
     const [{ Session }, iceServers] = await Promise.all([loadScript(), readIceServers()]);
     this.relays = iceServers.filter(({ credential }) => credential).map(({ urls }) => urls);
     if (site.isRelayOnly && this.relays.length === 0) throw new Refused(this.connectionProblem);
-    await this.reopen("microphone");
-    if (wantsCamera && !this.isOver)
-      await this.reopen("camera").catch((error: unknown) => toast(explain(error), true));
+    await this.tryOpen("microphone");
+    if (picture === "camera") await this.tryOpen(picture);
     if (this.isOver) return;
     const configuration = {
       iceServers,
@@ -170,26 +206,38 @@ export class Call {
     this.sendTracks();
   }
 
-  async place(): Promise<void> {
-    await this.prepare(this.hasVideo).catch((error: unknown) => this.close(explain(error)));
+  async place(picture: Picture): Promise<void> {
+    await this.prepare(picture).catch((error: unknown) => this.close(explain(error)));
     if (this.isOver) return;
-    this.hasVideo = this.camera !== undefined;
+    this.hasVideo = (this.camera ?? this.screen) !== undefined;
     this.phase = "calling";
     this.signal("propose");
-    this.stopRinging = ring(false);
+    if (stateOf(this.peer)?.show !== "offline") this.stopRinging = ring(false);
     this.after(RING_MS, () => this.hangUp("timeout", t("{0} did not answer.", this.name)));
+    changed();
+  }
+
+  /** A device of the callee alerts. */
+  ringing(isBusy: boolean): void {
+    this.phase = "ringing";
+    this.isBusy ||= isBusy;
+    this.stopRinging();
+    if (!this.isBusy) this.stopRinging = ring(false);
     changed();
   }
 
   /** For an incoming call. Do Not Disturb leaves only the bar on the page. */
   alert(ms: number): void {
     this.phase = "ringing";
-    this.after(ms, () => (this.waiting ? this.hangUp("timeout") : this.close()));
+    this.after(ms, () => {
+      alertMissedCall(bare(this.peer));
+      if (this.waiting) this.hangUp("timeout");
+      else this.close();
+    });
     if (isSilenced()) return;
     this.stopRinging = ring(true);
     setTimeout(() => {
-      if (!this.isOver && this.phase === "ringing" && !document.hasFocus())
-        notify({ jid: bare(this.peer), kind: "chat" }, this.name, t("Incoming call"), CALL_TAG);
+      if (!this.isOver && this.phase === "ringing") notifyOfCall(this.peer);
     }, NAME_MS);
   }
 
@@ -200,7 +248,7 @@ export class Call {
     this.stopRinging();
     openConversation({ jid: bare(this.peer), kind: "chat" });
     try {
-      await this.prepare(wantsCamera);
+      await this.prepare(wantsCamera ? "camera" : undefined);
     } catch (error) {
       [this.phase, calls.problem] = ["ringing", explain(error)];
       return changed();
@@ -257,11 +305,16 @@ export class Call {
   /** Ends the call without telling the other party. */
   close(problem = ""): void {
     if (this.isOver) return;
-    Object.assign(calls, { current: undefined, problem });
+    calls.current = undefined;
     this.silence();
     this.session?.close();
     for (const track of [this.microphone, this.camera, this.screen]) track?.stop();
+    this.endSharing();
     if (this.phase === "answered") setOnCall(false);
+    const { next } = calls;
+    calls.next = undefined;
+    if (next) new Call(next.id, next.from, false, next.hasVideo).alert(next.until - Date.now());
+    calls.problem = problem;
     changedNow();
   }
 
@@ -286,10 +339,46 @@ export class Call {
   }
 }
 
-export function placeCall(jid: string, hasVideo: boolean): void {
+function notifyOfCall(from: string): void {
+  const jid = bare(from);
+  if (!document.hasFocus() || !mayPlay())
+    void notify(
+      { jid, kind: "chat" },
+      { title: nameOf(jid), body: t("Incoming call"), tag: CALL_TAG, hasSound: true },
+    );
+}
+
+/** It rings when the current call ends. */
+export function holdCall(next: Waiting): void {
+  calls.next = next;
+  setTimeout(() => calls.next === next && dropWaiting(true), next.until - Date.now());
+  changedNow();
+  if (isSilenced()) return;
+  if (mayPlay()) playSound();
+  setTimeout(() => calls.next === next && notifyOfCall(next.from), NAME_MS);
+}
+
+export function dropWaiting(isMissed: boolean): void {
+  if (isMissed) alertMissedCall(bare(calls.next!.from));
+  calls.next = undefined;
+  if (!calls.current?.isOffered) closeNotifications(CALL_TAG);
+  changedNow();
+}
+
+export function declineWaiting(): void {
+  sendSignal(calls.next!.from, { id: calls.next!.id, action: "reject", reason: "busy" });
+  dropWaiting(false);
+}
+
+export function switchToWaiting(): void {
+  calls.current?.hangUp();
+  void calls.current?.answer(false);
+}
+
+export function placeCall(jid: string, picture: Picture): void {
   if (calls.current) toast(t("End the current call first."), true);
   else if (!stream.isConnected) toast(t("The server cannot be reached. Try again."), true);
-  else void new Call(newId(), jid, true, hasVideo).place();
+  else void new Call(newId(), jid, true, picture !== undefined).place(picture);
 }
 
 /** Whether the user takes part in a call. One that only rings here may be answered elsewhere. */
@@ -299,6 +388,7 @@ export function isInCall(): boolean {
 
 /** Before the session ends. */
 export function leaveCall(): void {
+  calls.next = undefined;
   if (isInCall()) calls.current?.hangUp();
   else calls.current?.close();
 }

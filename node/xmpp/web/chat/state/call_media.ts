@@ -7,6 +7,7 @@ import { attribute, child, children, stx } from "../connection/xml";
 import { t } from "../i18n";
 import { domain, iq } from "./client";
 import { list } from "./inbox";
+import { mayPlay } from "./worker";
 
 declare const BUILD: string;
 
@@ -112,8 +113,6 @@ export function ring(isIncoming: boolean): () => void {
       await new Promise((resolve) => setTimeout(resolve, RING_PERIOD_MS));
     }
   };
-  // A tab that the user has never touched may not play.
-  if (navigator.userActivation.hasBeenActive)
-    navigator.locks.request("ring", { signal: stop.signal }, play).catch(() => {});
+  if (mayPlay()) navigator.locks.request("ring", { signal: stop.signal }, play).catch(() => {});
   return () => stop.abort();
 }

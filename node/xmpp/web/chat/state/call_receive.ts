@@ -5,13 +5,13 @@ import { attribute, child, children, NS, stx } from "../connection/xml";
 import { t } from "../i18n";
 import type { CallSignal } from "../model/call";
 import { bare } from "../model/jid";
-import { Call, calls, RING_MS, sendSignal } from "./call";
+import { alertMissedCall } from "./alerts";
+import { Call, calls, dropWaiting, holdCall, RING_MS, sendSignal, type Waiting } from "./call";
 import { readCallSignal, readReason } from "./call_text";
 import { explain, iq, me, send, StanzaError, stream } from "./client";
 import { addressOf, archivedMessage } from "./parse";
-import { nameOf } from "./people";
 import { maySeeUser } from "./presence";
-import { changed, toast } from "./store";
+import { toast } from "./store";
 
 const STORED_MS = 700; // for the stored signals that follow a stored proposal
 const REMEMBERED_MAX = 200;
@@ -31,6 +31,15 @@ function settle(id: string): void {
   settled = [id, ...settled.slice(0, REMEMBERED_MAX)];
 }
 
+/** One caller can wait. A further one hears that the user is busy. */
+function receiveSecond(next: Waiting): void {
+  const { id, from } = next;
+  const action = calls.next ? "reject" : "ringing";
+  if (maySeeUser(bare(from))) sendSignal(from, { id, action, reason: "busy" });
+  if (calls.next) alertMissedCall(bare(from));
+  else holdCall(next);
+}
+
 function receiveProposal(
   from: string,
   { id, hasVideo = false }: CallSignal,
@@ -43,27 +52,31 @@ function receiveProposal(
   // Of two calls that cross, the one with the lower ID counts.
   if (isCrossing && own.phase !== "preparing" && own.id < id)
     return sendSignal(from, { id, action: "reject", reason: "tie-break" });
-  if (isCrossing) own.hangUp("tie-break");
-  else if (own) return toast(t("{0} is calling too.", nameOf(bare(from))));
+  if (own && !isCrossing)
+    return receiveSecond({ id, from, hasVideo, until: Date.now() + RING_MS - ageMs });
+  const { next } = calls;
+  calls.next = undefined; // it waits on
+  own?.hangUp("tie-break");
+  calls.next = next;
   const call = new Call(id, from, false, hasVideo);
   call.alert(RING_MS - ageMs);
-  if (isCrossing) void call.answer(own.hasVideo);
+  if (isCrossing) void call.answer(own.hasVideo && !own.screen);
   else if (maySeeUser(bare(from))) call.signal("ringing");
 }
 
 function receiveFromPeer(call: Call, from: string, { action, reason }: CallSignal): void {
   if (!call.isOutgoing || call.phase === "answered") {
-    if (from === call.peer && (action === "finish" || action === "retract"))
-      call.close(call.explainEnd(reason));
-  } else if (action === "ringing") {
-    call.phase = "ringing";
-    changed();
-  } else if (action === "proceed") {
+    if (from !== call.peer || (action !== "finish" && action !== "retract")) return;
+    if (call.isOffered && reason !== "tie-break") alertMissedCall(bare(from));
+    call.close(call.explainEnd(reason));
+  } else if (action === "ringing") call.ringing(reason === "busy");
+  else if (action === "proceed") {
     call.peer = from;
     call.begin();
   } else if (action === "reject") {
     call.close();
-    if (reason !== "tie-break") toast(t("{0} declined the call.", call.name));
+    if (reason === "busy") toast(t("{0} is busy.", call.name));
+    else if (reason !== "tie-break") toast(t("{0} declined the call.", call.name));
   }
 }
 
@@ -85,7 +98,9 @@ export function receiveCallMessage(message: Element, delayed = message): void {
     return;
   }
   if (signal.action !== "ringing") settle(signal.id);
-  const call = calls.current;
+  const { current: call, next } = calls;
+  if (next?.id === signal.id && signal.action !== "ringing" && (isOwn || from === next.from))
+    dropWaiting(!isOwn);
   if (call?.id !== signal.id) return;
   if (bare(from) === bare(call.peer)) receiveFromPeer(call, from, signal);
   else if (
@@ -130,7 +145,11 @@ function receiveDirectCall(from: string, jingle: Element): string | undefined {
   );
   if (!site.hasCalls || !media.includes("audio") || media.includes(""))
     return "unsupported-applications";
-  if (calls.current || settled.includes(attribute(jingle, "sid"))) return "busy";
+  if (settled.includes(attribute(jingle, "sid"))) return "busy";
+  if (calls.current) {
+    alertMissedCall(bare(from));
+    return "busy";
+  }
   const call = new Call(attribute(jingle, "sid"), from, false, media.includes("video"));
   call.waiting = [jingle];
   call.alert(RING_MS);
@@ -142,6 +161,7 @@ function receiveInCall(call: Call, jingle: Element): keyof typeof CONDITIONS | u
     const problem = call.explainEnd(readReason(jingle));
     if (call.phase === "answered") call.finish(problem ? "connectivity-error" : "success");
     else if (call.waiting) call.signal("reject", "timeout");
+    if (call.isOffered) alertMissedCall(bare(call.peer));
     return void call.close(problem);
   }
   if (call.phase === "answered") return call.session!.receive(jingle);

@@ -76,7 +76,7 @@ export function newId(): string {
   return crypto.randomUUID();
 }
 
-export function send(stanza: Stanza, done?: () => void): void {
+export function send(stanza: Stanza | string, done?: () => void): void {
   // Removes the templates' line breaks. Values cannot match, because their angle brackets are escaped.
   stream.send(
     stanza.toString().replace(/(?<!<(?:body|subject|value|status))>\s*\n\s*</g, "><"),

@@ -17,11 +17,20 @@ import { changed } from "./store";
 const CONTEXT = 25; // messages on each side of a search result
 const ORIGINAL_MAX = 200; // messages before a correction, among which its original is sought
 
-export interface Draft {
+export interface Writing {
   text: string;
-  files: File[];
-  /** Those whom the user has chosen after an "@", since two people can have one name. */
+  /** Those whom the user has chosen after an "@", in that order, since two people can have one name. */
   mentioned: Named[];
+}
+
+export interface Draft extends Writing {
+  files: File[];
+  /** The names of the files that a reload has dropped. */
+  lostFiles: string[];
+  /** The message that the draft replies to. */
+  replyTo?: Item;
+  /** While a message is edited, the rest of the draft waits. */
+  edit?: Writing & { message: Item };
 }
 
 /** What the user has chosen for a conversation. The server's list has it. */
@@ -52,7 +61,7 @@ export class Conversation implements Address, Options {
   /** The user is in the room through a team, and cannot leave. */
   isTeam = false;
   affiliation = "";
-  draft: Draft = { text: "", files: [], mentioned: [] };
+  draft: Draft = { text: "", files: [], lostFiles: [], mentioned: [] };
   /** Those who are typing, with the timers that end it. */
   readonly typing = new Map<string, { item: Item; timer: number }>();
   /** The IDs of the last own messages that the other side has received and read. */
@@ -94,11 +103,6 @@ export class Conversation implements Address, Options {
 
   get isCurrent(): boolean {
     return this.session === sessionNumber;
-  }
-
-  /** In a room that hides addresses, a mention names the occupant. */
-  refersToUser({ mentions = [] }: Item): boolean {
-    return mentions.some(({ jid }) => jid === me || jid === `${this.jid}/${this.room?.nick}`);
   }
 
   /** The live stream had a hole. */

@@ -6,14 +6,16 @@ import { site } from "../connection/site";
 import { attribute, child, NS, stx } from "../connection/xml";
 import { locale, t } from "../i18n";
 import { fileSize } from "../model/format";
-import type { SharedFile } from "../model/item";
-import { explain, iq, StanzaError, stream } from "./client";
+import type { Item, SharedFile } from "../model/item";
+import { alertFailedUpload } from "./alerts";
+import { explain, iq, NoAnswer, StanzaError, stream } from "./client";
 import type { Conversation } from "./conversation";
 import { sendFile } from "./outbox";
 import { changed } from "./store";
 
 export const PREVIEW_BYTES_MAX = 10_000_000;
 const PREVIEWS_MAX = 60;
+const RETRY_MS = [500, 2000, 5000, 10_000];
 
 const bases = new Set([
   `${site.upload}/upload/`,
@@ -124,7 +126,10 @@ export interface Upload {
   /** From 0 to 1. */
   progress: number;
   problem: string;
+  replyTo?: Item;
   request?: XMLHttpRequest;
+  /** The node that gets the request. */
+  server?: string;
 }
 
 export const uploads = new Set<Upload>();
@@ -156,9 +161,19 @@ function reasonOf(request: XMLHttpRequest): string {
     : "";
 }
 
+/** The node or the path to it has failed, so another attempt may succeed. */
+class Interrupted extends Refused {}
+
+/** A request to a node that hangs would never end. */
+export function followFailover(): void {
+  for (const { request, server } of uploads)
+    if (stream.isConnected && server !== stream.socket.server) request?.abort();
+}
+
 function put(upload: Upload, target: Element | undefined, type: string): Promise<void> {
   return new Promise((resolve, reject) => {
     const request = (upload.request = new XMLHttpRequest());
+    upload.server = stream.socket.server;
     request.open("PUT", localUrl(attribute(target, "url")) ?? attribute(target, "url"));
     request.setRequestHeader("content-type", type);
     request.upload.onprogress = ({ loaded, total }) => {
@@ -168,10 +183,33 @@ function put(upload: Upload, target: Element | undefined, type: string): Promise
     request.onloadend = () => {
       if (request.status >= 200 && request.status < 300) resolve();
       else if (request.status === 413) reject(new Refused(t("The file is too large.")));
-      else reject(new Refused(`${t("The upload failed.")} ${reasonOf(request)}`.trim()));
+      else {
+        const Failure = [0, 502, 503, 504].includes(request.status) ? Interrupted : Refused;
+        reject(new Failure(`${t("The upload failed.")} ${reasonOf(request)}`.trim()));
+      }
     };
     request.send(upload.file);
   });
+}
+
+/** Returns the file's URL. Each attempt takes a new slot, at the node that the page is connected to by then. */
+async function transfer(upload: Upload, type: string, attempt = 0): Promise<string> {
+  try {
+    const slot = await requestSlot(upload.file, type);
+    if (uploads.has(upload)) await put(upload, child(slot, "put"), type);
+    return attribute(child(slot, "get"), "url");
+  } catch (error) {
+    const waitMs = RETRY_MS[attempt];
+    const isPassing =
+      error instanceof Interrupted ||
+      error instanceof NoAnswer ||
+      (error instanceof StanzaError &&
+        error.isTemporary &&
+        error.condition !== "resource-constraint");
+    if (!waitMs || !isPassing || !uploads.has(upload)) throw error;
+    await new Promise((resolve) => setTimeout(resolve, waitMs));
+    return transfer(upload, type, attempt + 1);
+  }
 }
 
 export async function runUpload(upload: Upload): Promise<void> {
@@ -181,24 +219,29 @@ export async function runUpload(upload: Upload): Promise<void> {
   changed();
   try {
     if (file.size === 0) throw new Refused(t("The file is empty."));
-    const slot = await requestSlot(file, type);
-    if (uploads.has(upload)) await put(upload, child(slot, "put"), type);
+    const url = await transfer(upload, type);
     if (uploads.delete(upload))
-      sendFile(conversation, {
-        url: attribute(child(slot, "get"), "url"),
-        name: file.name,
-        size: file.size,
-        type,
-      });
+      sendFile(conversation, { url, name: file.name, size: file.size, type }, upload.replyTo);
   } catch (error) {
     upload.problem = explain(error);
+    if (uploads.has(upload)) alertFailedUpload(conversation, file.name);
   }
   changed();
 }
 
 /** One after the other, so that they keep their order. */
-export async function sendFiles(conversation: Conversation, files: File[]): Promise<void> {
-  const added = files.map((file) => ({ conversation, file, progress: 0, problem: "" }));
+export async function sendFiles(
+  conversation: Conversation,
+  files: File[],
+  replyTo?: Item,
+): Promise<void> {
+  const added = files.map((file, index) => ({
+    conversation,
+    file,
+    progress: 0,
+    problem: "",
+    replyTo: index ? undefined : replyTo,
+  }));
   for (const upload of added) uploads.add(upload);
   for (const upload of added) if (uploads.has(upload)) await runUpload(upload);
 }

@@ -1,6 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 // The server's list of conversations (XEP-0430), with the user's options for each.
-import { attribute, child, isTrue, NS, type Stanza, stx, textOf } from "../connection/xml";
+import {
+  attribute,
+  child,
+  children,
+  isTrue,
+  NS,
+  type Stanza,
+  stx,
+  textOf,
+} from "../connection/xml";
 import { t } from "../i18n";
 import { hasAnnouncements } from "./announcements";
 import {
@@ -37,6 +46,7 @@ export const list = {
   isDegraded: false,
   /** The name by which the server finds mentions of the user. */
   ownName: "",
+  ownTeams: [] as string[],
 };
 
 /** The value says whether to ask even if the counts are clear by then. */
@@ -83,7 +93,12 @@ function receiveEntry(message: Element, hasMessages: boolean): Conversation {
     notify: attribute(details, "notify"),
     readByContact: attribute(details, "read") || conversation.readByContact,
   });
-  if (conversation.room) conversation.room.listedNick = attribute(details, "nick");
+  if (conversation.room)
+    Object.assign(conversation.room, {
+      listedNick: attribute(details, "nick"),
+      hasFreeMentions: isTrue(attribute(details, "free-mentions")),
+      teams: children(details, "team").map((one) => one.textContent),
+    });
   conversation.counter.setSnapshot({
     id: attribute(entry, "id") || undefined,
     displayed: attribute(details, "displayed") || undefined,
@@ -126,6 +141,7 @@ async function ask({ max, after, only, isUnreadOnly = false, hasMessages = true 
     onPartial();
   }
   list.ownName = attribute(totals, "name");
+  list.ownTeams = children(totals, "team").map((one) => one.textContent);
   if (list.isDegraded !== (child(fin, "degraded", INBOX) !== undefined)) {
     list.isDegraded = !list.isDegraded;
     onMode();

@@ -107,6 +107,8 @@ export function followEntry(conversation: Conversation, isPresent: boolean): voi
   if (!room) return;
   const wasListed = conversation.isListed;
   if (!isPresent) conversation.isListed = isForeignBookmark(jid);
+  if (isPresent && room.isGone && room.phase === "out") room.condition = "";
+  room.isGone = !isPresent;
   if (conversation.isListed) {
     forgetInvitation(jid);
     // After a kick, only the user decides to return.
@@ -149,7 +151,8 @@ export async function joinRooms(): Promise<void> {
   const wanted = found
     .filter(
       ({ jid, room }) =>
-        bookmarks.get(jid)?.isAutojoin !== false && room?.condition !== "removed",
+        bookmarks.get(jid)?.isAutojoin !== false &&
+        (room?.condition !== "removed" || (entries && room.isGone)),
     )
     .slice(0, JOINED_MAX);
   if (view.open?.room && view.open.room.condition !== "removed") wanted.unshift(view.open);

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// What the user sends. An item stays here, in memory, until the server has stored it: a chat message until
+// What the user sends. An item stays here until the server has stored it: a chat message until
 // it is acknowledged (XEP-0198), and a room's message until the room reflects it.
 import { attribute, NS, type Stanza, stx } from "../connection/xml";
-import { t } from "../i18n";
+import { locale, t } from "../i18n";
 import { type Message, referenceOf } from "../model/fold";
 import { type Item, ME, type SharedFile } from "../model/item";
 import { bare, domainOf } from "../model/jid";
@@ -39,7 +39,7 @@ const QUOTE_MAX = 160;
 interface Outgoing {
   conversation: Conversation;
   item: Item;
-  stanza: Stanza;
+  stanza: string;
   /** The sessions in which it was sent. */
   sessions: number[];
   /** The newest stanza ID before it was sent. */
@@ -47,6 +47,7 @@ interface Outgoing {
   /** The last session in which the page has begun to seek it in the archive, and whether it still does. */
   search?: { session: number; isRunning: boolean };
   phase: "waiting" | "stored" | "failed";
+  problem?: string;
   /** It was returned after the archive had it, so it cannot be discarded. It is "seen" once the user writes there again. */
   returned?: "new" | "seen";
 }
@@ -67,7 +68,7 @@ function setPhase(
   isReturned = false,
 ): void {
   outgoing.returned = outgoing.phase === "stored" && phase === "failed" ? "new" : undefined;
-  outgoing.phase = phase;
+  Object.assign(outgoing, { phase, problem });
   outgoing.conversation.timeline.setDelivery(
     outgoing.item.id,
     phase === "stored" ? undefined : phase,
@@ -169,6 +170,32 @@ export function unsent(): Pick<Outgoing, "conversation" | "item" | "phase">[] {
   );
 }
 
+/** What a reload keeps of an item that the server has not stored. */
+export type Kept = Pick<Outgoing, "item" | "stanza" | "after" | "phase" | "problem">;
+
+export function keptOf(conversation: Conversation): Kept[] {
+  return [...outbox.values()]
+    .filter(
+      (one) => one.conversation === conversation && one.phase !== "stored" && !one.returned,
+    )
+    .map(({ item, stanza, after, phase, problem }) => ({
+      item,
+      stanza,
+      after,
+      phase,
+      problem,
+    }));
+}
+
+/** The former page counts as session 0, so the archive is searched before the item is sent again. */
+export function restore(conversation: Conversation, kept: Kept): void {
+  const outgoing = { ...kept, conversation, sessions: [0] };
+  outbox.set(kept.item.id, outgoing);
+  conversation.timeline.add(kept.item);
+  conversation.counter.add(kept.item);
+  setPhase(outgoing, kept.phase, kept.problem);
+}
+
 export function receiveReflection({ id }: Item): void {
   const outgoing = outbox.get(id);
   if (outgoing) setPhase(outgoing, "stored");
@@ -244,7 +271,7 @@ function submit(
   const stanza = envelope(conversation, id, [
     ...payload,
     stx`<origin-id xmlns="${NS.sid}" id="${id}"/>`,
-  ]);
+  ]).toString();
   const outgoing: Outgoing = {
     conversation,
     item,
@@ -276,8 +303,28 @@ function requests({ room }: Conversation): (Stanza | "")[] {
 export interface TextOptions {
   /** Those whom "@Name" may mean. */
   people?: Named[];
-  replyTo?: Message;
-  corrects?: Message;
+  /** Those among them whom the user has picked. */
+  chosen?: Named[];
+  replyTo?: Item;
+  corrects?: Item;
+}
+
+function replyOf({ jid, room }: Conversation, original: Item | undefined): Item["reply"] {
+  const id = original && referenceOf(original, room !== undefined);
+  if (!id) return undefined;
+  const { body, file, nick, author } = original;
+  return {
+    id,
+    to: room ? `${jid}/${nick ?? room.nick}` : author === ME ? me : jid,
+    quote: [...plain(body || (file?.name ?? ""))].slice(0, QUOTE_MAX).join(""),
+  };
+}
+
+function replyElement(reply: Item["reply"]): Stanza | "" {
+  if (!reply) return "";
+  return reply.to
+    ? stx`<reply xmlns="${NS.reply}" id="${reply.id}" to="${reply.to}"/>`
+    : stx`<reply xmlns="${NS.reply}" id="${reply.id}"/>`;
 }
 
 /** Why the text cannot be a message; "" if it can. */
@@ -285,7 +332,7 @@ export function lengthProblem(text: string): string {
   return text.length > TEXT_MAX
     ? t(
         "This text is too long for a message. The limit is {0} characters.",
-        TEXT_MAX.toLocaleString(),
+        TEXT_MAX.toLocaleString(locale()),
       )
     : "";
 }
@@ -293,18 +340,13 @@ export function lengthProblem(text: string): string {
 export function sendText(
   conversation: Conversation,
   body: string,
-  { people = [], replyTo, corrects }: TextOptions = {},
+  { people = [], chosen, replyTo, corrects }: TextOptions = {},
 ): void {
-  const replyId = corrects
-    ? corrects.reply?.id
-    : replyTo && referenceOf(replyTo, conversation.kind === "room");
-  const quote =
-    corrects?.reply?.quote ??
-    [...plain(replyTo?.body || (replyTo?.file?.name ?? ""))].slice(0, QUOTE_MAX).join("");
-  const fallback = replyId && quote ? `> ${quote}\n` : "";
+  const reply = corrects ? corrects.reply : replyOf(conversation, replyTo);
+  const fallback = reply?.quote ? `> ${reply.quote}\n` : "";
   const points = [...(fallback + body)];
   const offset = codePoints(fallback);
-  const references = findMentions(body, people).map(({ jid, begin, end }) => ({
+  const references = findMentions(body, people, chosen).map(({ jid, begin, end }) => ({
     jid,
     begin: begin + offset,
     end: end + offset,
@@ -315,20 +357,14 @@ export function sendText(
   }));
   submit(
     conversation,
-    {
-      kind: corrects ? "correction" : "text",
-      target: corrects?.id,
-      body,
-      mentions,
-      reply: replyId ? { id: replyId, quote } : undefined,
-    },
+    { kind: corrects ? "correction" : "text", target: corrects?.id, body, mentions, reply },
     [
       stx`<body>${fallback}${body}</body>`,
       ...references.map(
         ({ jid, begin, end }) =>
           stx`<reference xmlns="${NS.reference}" type="mention" uri="xmpp:${jid}" begin="${String(begin)}" end="${String(end)}"/>`,
       ),
-      replyId ? stx`<reply xmlns="${NS.reply}" id="${replyId}"/>` : "",
+      replyElement(reply),
       fallback &&
         stx`<fallback xmlns="${NS.fallback}" for="${NS.reply}"><body start="0" end="${String(offset)}"/></fallback>`,
       ...(corrects
@@ -338,17 +374,20 @@ export function sendText(
   );
 }
 
-export function sendFile(conversation: Conversation, file: SharedFile): void {
+/** The body must be only the link, so a reply has no quotation for other clients. */
+export function sendFile(conversation: Conversation, file: SharedFile, replyTo?: Item): void {
+  const reply = replyOf(conversation, replyTo);
   const { url, name, size, type = "" } = file;
   const details = [
     size ? stx`<size>${String(size)}</size>` : "",
     type && stx`<media-type>${type}</media-type>`,
   ];
-  submit(conversation, { file }, [
+  submit(conversation, { file, reply }, [
     stx`<body>${url}</body><x xmlns="${NS.oob}"><url>${url}</url></x>
       <file-sharing xmlns="urn:xmpp:sfs:0"><file xmlns="urn:xmpp:file:metadata:0"><name>${name}</name>${details}</file>
       <sources><url-data xmlns="http://jabber.org/protocol/url-data" target="${url}"/></sources></file-sharing>
       <fallback xmlns="${NS.fallback}" for="urn:xmpp:sfs:0"><body/></fallback>`,
+    replyElement(reply),
     ...requests(conversation),
   ]);
 }
@@ -360,7 +399,10 @@ export function forwardedText(
 ): string {
   const isAnonymous = from.room && !from.room.info?.features.has("muc_nonanonymous");
   const name = (!isAnonymous && person(jid).name) || nick || jid || from.title;
-  return [`> ${t("Forwarded from {0}", name)}`, subject, body].filter(Boolean).join("\n");
+  return [t("Forwarded from {0}", name), subject, body]
+    .filter(Boolean)
+    .join("\n")
+    .replace(/^/gm, "> ");
 }
 
 export function sendRetraction(conversation: Conversation, message: Message): void {

@@ -83,7 +83,7 @@ function readText(message: Element): Pick<Item, "body" | "reply" | "mentions"> {
   return {
     body: points.join(""),
     mentions,
-    reply: reply && { id: attribute(reply, "id"), quote },
+    reply: reply && { id: attribute(reply, "id"), quote, to: attribute(reply, "to") },
   };
 }
 

@@ -20,6 +20,7 @@ import { batched, changed } from "./store";
 
 const PEOPLE = "urn:presenced:people:0";
 const BATCH_MAX = 200;
+const KNOWN_MAX = 1000;
 const NAME_WORDS_MAX = 3;
 const FIELDS = [
   "name",
@@ -205,6 +206,22 @@ async function searchNames(text: string): Promise<Named[]> {
   });
 }
 
+/** The directory cannot search by department or job title, so this covers contacts and those whom the page has shown. */
+async function searchKnown(text: string): Promise<Named[]> {
+  const unknown = [...contacts.keys()].filter((jid) => !asked.has(jid)).slice(0, KNOWN_MAX);
+  for (const jid of unknown) asked.add(jid);
+  for (let i = 0; i < unknown.length; i += BATCH_MAX)
+    await fetchPeople(unknown.slice(i, i + BATCH_MAX));
+  return [...people]
+    .filter(
+      ([, { title, department }]) =>
+        (title || department) &&
+        /[\p{L}\p{N}]/u.test(text) &&
+        matches(`${title} ${department}`, text),
+    )
+    .map(([jid, { name }]) => ({ jid, name: name || jid }));
+}
+
 /** The directory finds names. If it finds nobody, the last words may be a department or a job title. */
 export async function searchPeople(text: string): Promise<Named[]> {
   const words = text.split(/\s+/);
@@ -222,7 +239,7 @@ export async function searchPeople(text: string): Promise<Named[]> {
       matches(`${person(jid).title} ${person(jid).department}`, words.slice(count).join(" ")),
     );
   }
-  return whole;
+  return whole.length > 0 ? whole : searchKnown(text);
 }
 
 /** Replaces these elements of the user's vCard, and keeps the others. */

@@ -2,10 +2,12 @@
 // The user's choices. They are in a private PEP node, so every tab and browser has the same.
 import { load, save } from "../connection/account";
 import { child, NS, stx } from "../connection/xml";
-import { type Language, language, setLanguage } from "../i18n";
+import { language, languages, setLanguage } from "../i18n";
+import type { QuietHours } from "../model/quiet";
 import { isTemporary, me, publish, readItems, report } from "./client";
 import { changedNow } from "./store";
 
+const QUIET = "urn:presenced:quiet:0";
 const RETRY_MS = 3000;
 
 export interface Status {
@@ -23,6 +25,9 @@ export interface Invitation {
 const DEFAULTS = {
   show: "online" as Status["show"],
   status: "",
+  /** When the status ends; 0: never. */
+  statusUntil: 0,
+  quietHours: { from: 0, to: 0, days: "", zone: "UTC" } satisfies QuietHours,
   savedStatuses: [] as Status[],
   /** Without input; 0: never. */
   awayMinutes: 15,
@@ -32,6 +37,7 @@ const DEFAULTS = {
   /** The time of the last announcement that the user has read. */
   announcementsRead: 0,
   hasSound: true,
+  showsFormatting: false,
   /** The offer to turn on desktop notifications. */
   isOfferDeclined: false,
   /** Which messages notify in a room without a level of its own. */
@@ -40,7 +46,7 @@ const DEFAULTS = {
   /** Those whose next "available" gives an alert. */
   awaited: [] as string[],
   theme: "system" as "system" | "light" | "dark",
-  language: "" as Language | "",
+  language: "",
 };
 
 export type Preferences = typeof DEFAULTS;
@@ -65,8 +71,10 @@ export function onPreferences(next: () => void): void {
 function apply(next: Preferences): void {
   preferences = next;
   document.documentElement.dataset.theme = next.theme;
-  if ((next.language === "en" || next.language === "ko") && next.language !== language)
-    setLanguage(next.language);
+  if (languages.includes(next.language) && next.language !== language) {
+    localStorage.setItem("language", next.language);
+    report(setLanguage(next.language).then(changedNow));
+  }
   listener();
   changedNow();
 }
@@ -90,16 +98,34 @@ export function receivePreferences(item: Element | undefined): void {
   }
 }
 
+/** For the server, which sends push notifications while no page is open. */
+function publishQuietTimes({
+  show,
+  statusUntil,
+  quietHours: { from, to, days, zone },
+}: Preferences): Promise<Element> {
+  const until = show === "dnd" ? Math.ceil(statusUntil / 1000) : 0;
+  return publish(
+    QUIET,
+    "current",
+    stx`<quiet xmlns="${QUIET}" until="${String(until)}" from="${String(from)}" to="${String(to)}" days="${days}" zone="${zone}"/>`,
+  );
+}
+
 async function savePreferences(): Promise<void> {
   if (isSaving || !isLoaded) return;
   isSaving = true;
   for (let change; (change = localStorage.getItem(unsavedKey()));) {
-    const text = JSON.stringify({ ...preferences, ...unsaved() });
-    const saved = publish(
-      NS.preferences,
-      "current",
-      stx`<preferences xmlns="${NS.preferences}">${text}</preferences>`,
-    );
+    const changes = unsaved() ?? {};
+    const next = { ...preferences, ...changes };
+    const saved = Promise.all([
+      publish(
+        NS.preferences,
+        "current",
+        stx`<preferences xmlns="${NS.preferences}">${JSON.stringify(next)}</preferences>`,
+      ),
+      ("statusUntil" in changes || "quietHours" in changes) && publishQuietTimes(next),
+    ]);
     if (await saved.then(() => false, isTemporary)) {
       await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
       continue;

@@ -176,13 +176,19 @@ export function broadcast(): void {
   watched.forEach(subscribe);
 }
 
-/** A subscription reveals the user's own presence, so lists in which anybody can appear unasked make none. */
+/** A subscription reveals the user's own presence, so only colleagues get one. The newest on the screen come first. */
 export const updateSubscriptions = batched(150, () => {
   const wanted = new Set(
-    [...preferences.awaited, ...shown.keys()].filter(
-      (jid) =>
-        hasTemporary && isAnnounced() && jid !== me && !seesPresenceOf(jid) && isColleague(jid),
-    ),
+    [...preferences.awaited, ...[...shown.keys()].reverse()]
+      .filter(
+        (jid) =>
+          hasTemporary &&
+          isAnnounced() &&
+          jid !== me &&
+          !seesPresenceOf(jid) &&
+          isColleague(jid),
+      )
+      .slice(0, WATCHED_MAX),
   );
   for (const jid of watched) {
     if (wanted.has(jid)) continue;
@@ -196,7 +202,7 @@ export const updateSubscriptions = batched(150, () => {
     );
   }
   for (const jid of wanted) {
-    if (watched.has(jid) || watched.size >= WATCHED_MAX) continue;
+    if (watched.has(jid)) continue;
     watched.add(jid);
     subscribe(jid);
   }
@@ -204,7 +210,9 @@ export const updateSubscriptions = batched(150, () => {
 
 /** Returns the function that ends it, a little later: a user often moves from one list to another. */
 export function watch(jid: string): () => void {
-  shown.set(jid, (shown.get(jid) ?? 0) + 1);
+  const count = shown.get(jid) ?? 0;
+  shown.delete(jid);
+  shown.set(jid, count + 1);
   updateSubscriptions();
   return () =>
     setTimeout(() => {

@@ -18,7 +18,7 @@ import {
   stream,
 } from "./client";
 import { list } from "./inbox";
-import { isSilenced } from "./status";
+import { chosenStatus, isUndisturbed } from "./status";
 import { changed, onChange } from "./store";
 import { registration } from "./worker";
 
@@ -72,7 +72,10 @@ async function enable({ app, key }: NonNullable<typeof site.push>): Promise<void
 function update(): void {
   const { push } = site;
   if (!push || isEnded || !list.isLoaded) return;
-  const isOn = wantsPush() && window.Notification?.permission === "granted" && !isSilenced();
+  // The server itself keeps quiet hours, and a Do Not Disturb that has an end.
+  const { show, until } = chosenStatus();
+  const isPaused = isUndisturbed() && !(show === "dnd" && until);
+  const isOn = wantsPush() && window.Notification?.permission === "granted" && !isPaused;
   const inputs = [isOn, sessionNumber, push.app, push.key].join();
   if (inputs === applied) return;
   applied = inputs;

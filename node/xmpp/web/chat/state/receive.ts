@@ -4,10 +4,8 @@ import { attribute, child, children, formValue, NS, stx } from "../connection/xm
 import { t } from "../i18n";
 import { isContent, type Item, ME } from "../model/item";
 import { bare, resourceOf } from "../model/jid";
-import { findKeywords } from "../model/mentions";
-import { alertMessage } from "./alerts";
+import { alertEdit, alertMessage } from "./alerts";
 import { loadAnnouncements } from "./announcements";
-import { readIsMention } from "./archive";
 import { receiveCallError, receiveCallMessage, receiveJingle } from "./call_receive";
 import {
   explain,
@@ -21,6 +19,7 @@ import {
 import { type Conversation, conversationOf, conversations } from "./conversation";
 import { check, list, refresh } from "./inbox";
 import { enter, receiveBookmarks, receiveInvitation, rejoinLater } from "./membership";
+import { findMention } from "./mentions";
 import {
   flushOutbox,
   isInOutbox,
@@ -98,33 +97,6 @@ function receiveRoomNotice(room: Room, message: Element, item: Item): boolean {
   return item.kind === "subject" && (!item.stanzaId || child(message, "delay") !== undefined);
 }
 
-/** The server decides about every message that could mention the user. The page does only if no archive has it. */
-async function findMention(conversation: Conversation, item: Item): Promise<void> {
-  const { room, timeline } = conversation;
-  item.isMention = false;
-  if (!room || item.author === ME || !isContent(item)) return;
-  const names = [room.mentionNick, list.ownName].filter(Boolean);
-  if (!room.isLocal || !item.stanzaId) {
-    item.isMention =
-      conversation.refersToUser(item) || findKeywords(item.body, names).length > 0;
-    return;
-  }
-  const text = [
-    item.reply?.quote,
-    item.body,
-    item.file?.url,
-    ...(item.mentions ?? []).map(({ jid }) => jid),
-  ]
-    .join(" ")
-    .toLowerCase();
-  if (![me, ...names].some((name) => text.includes(name.toLowerCase()))) return;
-  item.isMention = undefined;
-  item.isMention = await readIsMention(conversation, item.stanzaId).catch(() => undefined);
-  if (item.isMention) conversation.mentionArrivals++;
-  timeline.invalidate();
-  changed();
-}
-
 /** During an upgrade, the server does not keep it yet. */
 async function receiveAnnouncement(conversation: Conversation, item: Item): Promise<void> {
   const current = await loadAnnouncements().catch(() => []);
@@ -169,10 +141,20 @@ function receiveContent(message: Element, isCarbon: boolean): void {
     return void conversation.timeline.add(item);
   if (isServer(address.jid) && !item.stanzaId && !item.id)
     return void receiveAnnouncement(conversation, item);
+  receiveItem(conversation, message, item, isCarbon);
+}
+
+function receiveItem(
+  conversation: Conversation,
+  message: Element,
+  item: Item,
+  isCarbon: boolean,
+): void {
   const decided = findMention(conversation, item);
+  if (item.kind === "correction") void alertEdit(conversation, item, decided);
   if (!record(conversation, item) || item.author === ME || item.call) return;
   if (!isCarbon && child(message, "request", NS.receipts)) sendReceipt(conversation, item);
-  if (!child(message, "delay") || address.kind === "announcement")
+  if (!child(message, "delay") || conversation.kind === "announcement")
     void decided.then(() => alertMessage(conversation, item));
 }
 

@@ -36,6 +36,14 @@ export class Room {
   nick = "";
   /** The nickname by which the server finds mentions, if its list has the room. */
   listedNick = "";
+  /** Whether every occupant may mention everybody or a team. */
+  hasFreeMentions = false;
+  /** The teams whose members belong to it. */
+  teams: string[] = [];
+  /** The stanza IDs of the pinned messages, newest first. */
+  pins: string[] = [];
+  /** It was deleted or has left the user's list, so the page joins again if the list has it. */
+  isGone = false;
   password = "";
   subject = "";
   ownOccupantId = "";
@@ -56,7 +64,7 @@ export class Room {
   }
 
   get mentionNick(): string {
-    return this.listedNick || this.nick || localOf(me);
+    return this.listedNick || this.nick || `@${localOf(me)}`;
   }
 
   get self(): Occupant | undefined {
@@ -233,6 +241,7 @@ function removed(room: Room, presence: Element): void {
     phase: "out",
     problem: isFault ? t("The room cannot be reached.") : `${cause} ${reason}`.trim(),
     condition: isFault ? "wait" : "removed",
+    isGone: child(x, "destroy") !== undefined || codes.includes("321"),
   });
   room.occupants.clear();
 }

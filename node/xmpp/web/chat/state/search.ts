@@ -30,11 +30,13 @@ export interface Query {
   /** A bare JID, or ROOM/NICK. */
   sender?: string;
   isForMentions?: boolean;
+  isForFiles?: boolean;
 }
 
 /** The archive keeps each version as a message of its own. */
 async function withCorrection(found: Found): Promise<Found> {
   const { address, item } = found;
+  if (item.file) return found;
   const id = item.kind === "correction" ? item.target : item.id;
   const { items } = await readPage(address, { after: item.stanzaId! }, CORRECTION_WITHIN).catch(
     () => ({ items: [] }),
@@ -54,6 +56,7 @@ function stepsOf({
   words = "",
   sender = "",
   isForMentions,
+  isForFiles,
 }: Query): () => Promise<Step<Found>> {
   const archive = conversation?.room?.jid ?? me;
   const fields = {
@@ -66,6 +69,7 @@ function stepsOf({
   return async () => {
     const extensions = [
       mentionsIn(archive, isForMentions),
+      isForFiles ? stx`<files xmlns="${NS.mamExtension}"/>` : ("" as const),
       stx`<scan xmlns="${NS.mamExtension}" max="${String(scan)}"/>`,
     ];
     const { results, isComplete, first, reached } = await insist(() =>
@@ -80,7 +84,9 @@ function stepsOf({
       return { found: [], reached: -Infinity };
     [before, scan] = [first, Math.min(scan * 4, SCAN_MAX)];
     return {
-      found: found.filter(({ item }) => item.kind === "text" || item.kind === "correction"),
+      found: found.filter(({ item }) =>
+        isForFiles ? item.file : item.kind === "text" || item.kind === "correction",
+      ),
       reached:
         isComplete || !first ? -Infinity : reached || (found.at(-1)?.item.time ?? Infinity),
     };

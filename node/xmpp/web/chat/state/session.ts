@@ -14,7 +14,8 @@ import { countAnnouncements, loadAnnouncements } from "./announcements";
 import { leaveCall } from "./call";
 import { beginSession, iq, me, quietly, sessionNumber, stream } from "./client";
 import { conversationOf, conversations } from "./conversation";
-import { uploads } from "./files";
+import { conversationsWithWork, forgetDrafts, restoreDrafts, saveDrafts } from "./drafts";
+import { followFailover } from "./files";
 import { checkIdle, watchIdle } from "./idle";
 import { list, loadList, onDegraded, onPeerUnreachable, onRefreshed, refresh } from "./inbox";
 import { followEntry, joinRooms } from "./membership";
@@ -47,6 +48,7 @@ export let farewell: { notice: string; proceed: () => void } | undefined;
 async function leave(notice: string): Promise<void> {
   if (isLeaving && notice) return;
   isLeaving = true;
+  forgetDrafts();
   leaveCall();
   if (stream.account.isKept) await endPush(!notice && stream.isConnected);
   closeNotifications();
@@ -157,11 +159,7 @@ async function begin(): Promise<void> {
 }
 
 export function hasUnsaved(): boolean {
-  return (
-    unsent().length > 0 ||
-    uploads.size > 0 ||
-    [...conversations.values()].some(({ draft }) => draft.text.trim() || draft.files.length > 0)
-  );
+  return conversationsWithWork().size > 0;
 }
 
 /** next: connected. */
@@ -183,9 +181,13 @@ export function startSession(next: Stream): void {
     for (const { timeline } of conversations.values()) timeline.invalidate();
     changed();
   });
+  restoreDrafts(next.account.id);
+  onChange(saveDrafts);
+  onChange(followFailover);
   onChange(readIfSeen);
   onChange(updateAlerts);
   for (const event of ["focus", "visibilitychange"]) addEventListener(event, changed);
+  for (const event of ["click", "keyup"]) addEventListener(event, changed, { once: true }); // it may play now
   addEventListener("popstate", () => !history.state && closeConversation());
   addEventListener(
     "beforeunload",

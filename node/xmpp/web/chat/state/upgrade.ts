@@ -22,8 +22,8 @@ async function check(): Promise<void> {
     .catch(() => undefined);
   clearTimeout(timer);
   if (next) {
-    const { push, hasCalls, isRelayOnly, company, logo } = next;
-    Object.assign(site, { push, hasCalls, isRelayOnly, company, logo });
+    const { push, hasCalls, isRelayOnly, company, logo, meetingUrl } = next;
+    Object.assign(site, { push, hasCalls, isRelayOnly, company, logo, meetingUrl });
     isOutdated = next.build !== BUILD;
     if (isOutdated && !isBusy()) return location.reload();
     changed();

@@ -17,7 +17,7 @@ const KEPT_ITEMS = 150;
 
 export const view = {
   open: undefined as Conversation | undefined,
-  panel: undefined as "details" | "search" | undefined,
+  panel: undefined as "details" | "search" | "pins" | "files" | undefined,
   /** Whether the newest message is on the screen. */
   isAtBottom: true,
   /** The messages as they were rendered, with the places of the first and the last on the screen. */

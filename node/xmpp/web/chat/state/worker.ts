@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The page's side of the service worker (service_worker.ts): its registration, and desktop notifications.
+import { t } from "../i18n";
+import { isSharingScreen } from "../model/sharing";
 import type { Address } from "./parse";
 
 export const CALL_TAG = "call";
@@ -26,16 +28,32 @@ export function onNotificationClick(listener: typeof open): void {
     navigator.serviceWorker.onmessage = ({ data }) => open(data as Target);
 }
 
-/** Replaces the notification with the same tag, and alerts again. The page plays its own sound. */
-export function notify({ jid, kind }: Address, title: string, body: string, tag = jid): void {
+/** Browsers let a page play only after a click or a key. */
+export function mayPlay(): boolean {
+  return navigator.userActivation.hasBeenActive;
+}
+
+interface Notice {
+  title: string;
+  body: string;
+  tag?: string;
+  /** The page plays its own sound if it may. Otherwise the notification sounds. */
+  hasSound: boolean;
+}
+
+/** Replaces the notification with the same tag, and alerts again. */
+export async function notify({ jid, kind }: Address, notice: Notice): Promise<void> {
   if (window.Notification?.permission !== "granted") return;
+  const { tag = jid, hasSound } = notice;
+  const hidden = { title: tag === CALL_TAG ? t("Incoming call") : t("New message"), body: "" };
+  const { title, body } = (await isSharingScreen()) ? hidden : notice;
   const data: Target = { address: { jid, kind } };
   const options = {
     body,
     tag,
     data,
     icon: "icon.png",
-    silent: true,
+    silent: !hasSound || mayPlay(),
     renotify: true,
     requireInteraction: tag === CALL_TAG,
   };

@@ -5,6 +5,7 @@ import { useEffect } from "preact/hooks";
 import { t } from "../i18n";
 import { resourceOf } from "../model/jid";
 import { spoken } from "../state/alerts";
+import { calls } from "../state/call";
 import { me, stream } from "../state/client";
 import { list, listed } from "../state/inbox";
 import { unsent } from "../state/outbox";
@@ -14,6 +15,7 @@ import { toasts } from "../state/store";
 import { openConversation, view } from "../state/view";
 import { Banner } from "./banner";
 import { CallView } from "./call";
+import { addFiles } from "./composer";
 import { ConversationView } from "./conversation";
 import { focusFinder } from "./finder";
 import { Brand, UpdateNotice } from "./installed";
@@ -23,6 +25,10 @@ import { Sidebar } from "./sidebar";
 import { Problem } from "./widgets";
 
 function onKeyDown(event: KeyboardEvent): void {
+  if (event.code === "KeyA" && event.altKey && event.shiftKey && calls.current?.isOffered) {
+    event.preventDefault();
+    void calls.current.answer(false);
+  }
   if (farewell ?? document.querySelector("dialog[open]")) return;
   if (event.code === "KeyK" && (event.ctrlKey || event.metaKey)) {
     event.preventDefault();
@@ -33,6 +39,18 @@ function onKeyDown(event: KeyboardEvent): void {
       all[all.findIndex((one) => one === view.open) + (event.key === "ArrowDown" ? 1 : -1)];
     event.preventDefault();
     if (next) openConversation(next);
+  }
+}
+
+/** A file that is dropped on a conversation of the list is attached there. Elsewhere the browser would open it. */
+function dropOnList(event: DragEvent): void {
+  if (event.defaultPrevented || !event.dataTransfer?.types.includes("Files")) return;
+  const row = (event.target as Element).closest<HTMLElement>("#sidebar .row[data-jid]");
+  event.preventDefault();
+  if (!row) event.dataTransfer.dropEffect = "none";
+  else if (event.type === "drop") {
+    row.click();
+    if (view.open?.jid === row.dataset.jid) addFiles(view.open!, event.dataTransfer.files);
   }
 }
 
@@ -103,7 +121,10 @@ function Farewell({ notice, proceed }: NonNullable<typeof farewell>) {
 
 export function App() {
   const { open } = view;
-  useEffect(() => addEventListener("keydown", onKeyDown), []);
+  useEffect(() => {
+    addEventListener("keydown", onKeyDown);
+    for (const type of ["dragover", "drop"] as const) addEventListener(type, dropOnList);
+  }, []);
   if (farewell) return <Farewell {...farewell} />;
   return (
     <>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The call's bar and pictures above the page, its buttons in a chat's heading, and its line in the history.
 import {
-  Headset,
+  type LucideIcon,
   Maximize,
   Mic,
   MicOff,
@@ -19,48 +19,55 @@ import { t } from "../i18n";
 import { duration } from "../model/call";
 import type { Message } from "../model/fold";
 import { bare } from "../model/jid";
-import { type Call, calls, placeCall } from "../state/call";
+import {
+  type Call,
+  calls,
+  declineWaiting,
+  placeCall,
+  switchToWaiting,
+  type Waiting,
+} from "../state/call";
 import { chosenDevice } from "../state/call_media";
 import { describeCall } from "../state/call_text";
 import { me, report } from "../state/client";
 import type { Address } from "../state/parse";
+import { nameOf } from "../state/people";
+import { stateOf } from "../state/presence";
 import { blocked } from "../state/roster";
 import { changedNow } from "../state/store";
 import { Avatar } from "./avatar";
-import { Dialog, type MenuItems, show } from "./layers";
+import { Dialog, type MenuItem, show } from "./layers";
 import { IconButton, Problem, useRequest } from "./widgets";
 
 function canCall({ jid, kind }: Address): boolean {
   return site.hasCalls && kind === "chat" && jid !== me && !blocked.has(jid);
 }
 
+const canShare = () => "getDisplayMedia" in navigator.mediaDevices;
+
 /** A narrow heading has no room for the buttons. */
-export function callMenu(address: Address): MenuItems {
-  return canCall(address)
-    ? [
-        { label: t("Voice call"), icon: Headset, action: () => placeCall(address.jid, false) },
-        { label: t("Video call"), icon: Video, action: () => placeCall(address.jid, true) },
-      ]
-    : [];
+export function callMenu({ jid, kind }: Address): MenuItem[] {
+  if (!canCall({ jid, kind })) return [];
+  const share = () => {
+    const call = calls.current;
+    if (call?.phase === "answered" && bare(call.peer) === jid) report(call.toggle("screen"));
+    else placeCall(jid, "screen");
+  };
+  return [
+    { label: t("Voice call"), icon: Phone, action: () => placeCall(jid, undefined) },
+    { label: t("Video call"), icon: Video, action: () => placeCall(jid, "camera") },
+    ...(canShare() ? [{ label: t("Share the screen"), icon: MonitorUp, action: share }] : []),
+  ];
 }
 
 export function CallButtons({ address }: { address: Address }) {
-  return canCall(address) ? (
+  return (
     <>
-      <IconButton
-        icon={Headset}
-        label={t("Voice call")}
-        look="only-wide"
-        onClick={() => placeCall(address.jid, false)}
-      />
-      <IconButton
-        icon={Video}
-        label={t("Video call")}
-        look="only-wide"
-        onClick={() => placeCall(address.jid, true)}
-      />
+      {callMenu(address).map(({ label, icon, action }) => (
+        <IconButton icon={icon as LucideIcon} label={label} look="only-wide" onClick={action} />
+      ))}
     </>
-  ) : null;
+  );
 }
 
 export function CallLine({ message }: { message: Message }) {
@@ -176,9 +183,20 @@ function Elapsed({ since }: { since: number }) {
   return <span role="timer">{duration(Math.max(0, now - since))}</span>;
 }
 
-function progress({ phase, isOutgoing, hasVideo, session, connectedAt, screen }: Call): string {
-  if (phase === "ringing" && !isOutgoing)
-    return hasVideo ? t("Incoming video call") : t("Incoming call");
+function progress({
+  phase,
+  peer,
+  isOffered,
+  isBusy,
+  hasVideo,
+  session,
+  connectedAt,
+  screen,
+}: Call): string {
+  if (isOffered) return hasVideo ? t("Incoming video call") : t("Incoming call");
+  if (phase === "ringing" && isBusy) return t("On another call. You can wait, or hang up.");
+  if (phase === "calling" && stateOf(peer)?.show === "offline")
+    return t("Offline. Trying to reach them…");
   if (phase !== "answered")
     return {
       preparing: t("Opening the microphone…"),
@@ -191,12 +209,16 @@ function progress({ phase, isOutgoing, hasVideo, session, connectedAt, screen }:
 }
 
 function Controls({ call }: { call: Call }) {
-  const { phase, microphone, camera, screen } = call;
-  const isOffered = phase === "ringing" && !call.isOutgoing;
+  const { phase, isOffered, microphone, camera, screen } = call;
   return (
     <div class="controls">
       {isOffered && (
-        <button class="button primary" onClick={() => void call.answer(false)}>
+        <button
+          class="button primary"
+          title="Alt+Shift+A"
+          aria-keyshortcuts="Alt+Shift+A"
+          onClick={() => void call.answer(false)}
+        >
           <Phone />
           {t("Answer")}
         </button>
@@ -212,7 +234,7 @@ function Controls({ call }: { call: Call }) {
           <IconButton
             icon={microphone?.enabled ? Mic : MicOff}
             label={t("Microphone")}
-            isPressed={microphone?.enabled}
+            isPressed={Boolean(microphone?.enabled)}
             onClick={() => call.toggleMicrophone()}
           />
           <IconButton
@@ -221,7 +243,7 @@ function Controls({ call }: { call: Call }) {
             isPressed={Boolean(camera)}
             onClick={() => report(call.toggle("camera"))}
           />
-          {"getDisplayMedia" in navigator.mediaDevices && (
+          {canShare() && (
             <IconButton
               icon={MonitorUp}
               label={t("Share the screen")}
@@ -244,8 +266,30 @@ function Controls({ call }: { call: Call }) {
   );
 }
 
+function WaitingBar({ from }: Waiting) {
+  return (
+    <div id="next-call" class="bar">
+      <Avatar jid={bare(from)} />
+      <div class="lines" role="alert">
+        <strong>{nameOf(bare(from))}</strong>
+        <small>{t("Is calling too")}</small>
+      </div>
+      <div class="controls">
+        <button class="button primary" onClick={switchToWaiting}>
+          <Phone />
+          {t("Hang up and answer")}
+        </button>
+        <button class="button danger" onClick={declineWaiting}>
+          <PhoneOff />
+          {t("Decline")}
+        </button>
+      </div>
+    </div>
+  );
+}
+
 export function CallView() {
-  const { current: call, problem } = calls;
+  const { current: call, next, problem } = calls;
   const dismiss = () => {
     calls.problem = "";
     changedNow();
@@ -264,6 +308,7 @@ export function CallView() {
           <Controls call={call} />
         </div>
       )}
+      {next && <WaitingBar {...next} />}
       <Problem text={problem}>
         <button class="link" onClick={dismiss}>
           {t("Close")}

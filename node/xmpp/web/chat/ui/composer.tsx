@@ -1,66 +1,40 @@
 // SPDX-License-Identifier: Apache-2.0
 // The message field, with mentions, attachments, replies and edits.
-import { Paperclip, Pencil, Reply, SendHorizontal, Smile, X } from "lucide-preact";
+import { Paperclip, Pencil, Reply, SendHorizontal, Smile, Type, X } from "lucide-preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { t } from "../i18n";
-import type { Message } from "../model/fold";
-import { matches, type Named, typedMention } from "../model/mentions";
+import { applyStyle, asBlock, continueList, type Edit, type Style } from "../model/editing";
+import { writeTable } from "../model/table";
 import { summarize } from "../state/alerts";
-import { me, quietly } from "../state/client";
 import { authorName, type Conversation } from "../state/conversation";
+import { beginWriting, saveDrafts } from "../state/drafts";
 import { sendFiles } from "../state/files";
 import { lengthProblem, sendText, sendTyping } from "../state/outbox";
-import { nameOf, person } from "../state/people";
-import { loadMembers } from "../state/room_admin";
+import { preferences, setPreferences } from "../state/preferences";
 import { changedNow, toast } from "../state/store";
 import { showNewest, view } from "../state/view";
-import { Avatar } from "./avatar";
+import { mentionable, useCompletion } from "./completion";
 import { showEmojis } from "./emoji";
 import { DraftFile } from "./file";
+import { Formatting, STYLE_KEYS } from "./formatting";
 import { canEdit } from "./message";
-import { IconButton, isComposing, Problem, useOptions } from "./widgets";
+import { IconButton, isComposing, Problem } from "./widgets";
 
 const FILES_MAX = 10;
-const MENTIONS_SHOWN = 6;
 const PAUSE_MS = 6000; // then the user no longer counts as typing
 
-export interface Context {
-  mode: "reply" | "edit";
-  message: Message;
-}
-
-interface Props {
-  conversation: Conversation;
-  context?: Context;
-  setContext: (context?: Context) => void;
-}
+const isTouchScreen = () => matchMedia("(pointer: coarse)").matches;
 
 /** They are sent with the next message. */
 export function addFiles({ draft }: Conversation, files: Iterable<File>): void {
   const all = [...draft.files, ...files];
   if (all.length > FILES_MAX) toast(t("You can send {0} files at a time.", FILES_MAX), true);
   draft.files = all.slice(0, FILES_MAX);
+  draft.lostFiles = draft.lostFiles.filter(
+    (lost) => !draft.files.some(({ name }) => name === lost),
+  );
   view.focusRequests++;
   changedNow();
-}
-
-/** Occupants, and members who are absent. Without a real address, the reference names the occupant. */
-function mentionable({ room }: Conversation): Named[] {
-  if (!room) return [];
-  if (!room.info?.features.has("muc_nonanonymous"))
-    // a moderator sees addresses that the others must not
-    return [...room.occupants.values()]
-      .filter(({ nick }) => nick !== room.nick)
-      .map(({ nick }) => ({ jid: `${room.jid}/${nick}`, name: nick }));
-  const present = [...room.occupants.values()].map(
-    (one) => [one.jid ?? `${room.jid}/${one.nick}`, authorName(one)] as const,
-  );
-  const absent = [...room.members]
-    .filter(([jid, affiliation]) => affiliation !== "outcast" && jid.includes("@"))
-    .map(([jid]) => [jid, nameOf(jid)] as const);
-  return [...new Map([...present, ...absent])]
-    .filter(([jid]) => jid !== me)
-    .map(([jid, name]) => ({ jid, name }));
 }
 
 /** Returns the function that reports a key (true) or a sent message (false). */
@@ -83,52 +57,106 @@ function useTyping(conversation: Conversation): (isTyping: boolean) => void {
 }
 
 /** The field is uncontrolled, so that a rendering never disturbs an input method. */
-function useField({ conversation, context }: Props) {
+function useField({ draft }: Conversation) {
   const field = useRef<HTMLTextAreaElement>(null);
   const [, update] = useState({});
-  const edited = context?.mode === "edit" ? context.message : undefined;
   const changed = () => {
     const element = field.current!;
-    if (!edited) conversation.draft.text = element.value;
+    const writing = draft.edit ?? draft;
+    writing.text = element.value;
+    if (!writing.text) writing.mentioned = [];
     element.style.height = "auto";
     element.style.height = `${element.scrollHeight}px`;
+    saveDrafts();
     update({});
   };
-  const insert = (text: string, back = 0) => {
+  const edit = ({ start, end, text, caret }: Edit) => {
     const element = field.current!;
     element.focus();
-    element.setRangeText(text, element.selectionStart - back, element.selectionEnd, "end");
+    element.setSelectionRange(start, end);
+    // Only this way can the user undo it.
+    if (!text || !document.execCommand("insertText", false, text)) element.setRangeText(text);
+    element.setSelectionRange(start + (caret ?? 0), start + (caret ?? text.length));
     changed();
   };
+  const insert = (text: string, back = 0) => {
+    const { selectionStart, selectionEnd } = field.current!;
+    edit({ start: selectionStart - back, end: selectionEnd, text, caret: text.length });
+  };
+  const format = (style: Style) => {
+    const { value, selectionStart, selectionEnd } = field.current!;
+    edit(applyStyle(value, selectionStart, selectionEnd, style));
+  };
   useLayoutEffect(() => {
-    field.current!.value = edited ? edited.body : conversation.draft.text;
+    field.current!.value = (draft.edit ?? draft).text;
     changed();
-  }, [edited]);
+  }, [draft.edit]);
   useLayoutEffect(() => {
     // On a touch screen the keyboard would cover the messages.
-    if (context ?? !matchMedia("(pointer: coarse)").matches) field.current!.focus();
+    if (draft.edit ?? draft.replyTo ?? !isTouchScreen()) field.current!.focus();
   }, [view.focusRequests]);
-  return { field, edited, changed, insert, update: () => update({}) };
+  return { field, changed, edit, insert, format, update: () => update({}) };
 }
 
-function ContextLine({
-  context: { mode, message },
-  cancel,
-}: {
-  context: Context;
-  cancel: () => void;
-}) {
+/** Ends the edit, or else the reply. */
+function endContext({ draft }: Conversation): void {
+  draft[draft.edit ? "edit" : "replyTo"] = undefined;
+  changedNow();
+}
+
+/** What belongs to the draft besides its text. */
+function Additions({ conversation }: { conversation: Conversation }) {
+  const { draft } = conversation;
+  const { edit, replyTo, files, lostFiles } = draft;
+  const message = edit?.message ?? replyTo;
+  const change = (action: () => unknown) => () => {
+    action();
+    view.focusRequests++;
+    changedNow();
+  };
   return (
-    <div class="context">
-      {mode === "edit" ? <Pencil /> : <Reply />}
-      <span>
-        <strong>
-          {mode === "edit" ? t("Edit the message") : t("Reply to {0}", authorName(message))}
-        </strong>{" "}
-        {summarize(message)}
-      </span>
-      <IconButton icon={X} label={t("Cancel")} onClick={cancel} />
-    </div>
+    <>
+      {message && (
+        <div class="context">
+          {edit ? <Pencil /> : <Reply />}
+          <span>
+            <strong>
+              {edit ? t("Edit the message") : t("Reply to {0}", authorName(message))}
+            </strong>{" "}
+            {summarize(message)}
+          </span>
+          <IconButton
+            icon={X}
+            label={t("Cancel")}
+            onClick={change(() => endContext(conversation))}
+          />
+        </div>
+      )}
+      {files.length > 0 && (
+        <ul class="drafts" aria-label={t("Files to send")}>
+          {files.map((file) => (
+            <DraftFile
+              file={file}
+              remove={change(() => (draft.files = files.filter((one) => one !== file)))}
+            />
+          ))}
+        </ul>
+      )}
+      <Problem
+        text={
+          lostFiles.length > 0
+            ? t(
+                "The page was reloaded before these files were sent. Attach them again: {0}",
+                lostFiles.join(", "),
+              )
+            : ""
+        }
+      >
+        <button class="link" onClick={change(() => (draft.lostFiles = []))}>
+          {t("Close")}
+        </button>
+      </Problem>
+    </>
   );
 }
 
@@ -141,58 +169,6 @@ function Typing({ conversation: { typing } }: { conversation: Conversation }) {
         : names[0] && t("{0} is typing…", names[0])}
     </p>
   );
-}
-
-function useMentions(
-  conversation: Conversation,
-  field: HTMLTextAreaElement | null,
-  insert: (text: string, back: number) => void,
-) {
-  const [dismissed, dismiss] = useState<string>();
-  const { room } = conversation;
-  const typed =
-    room && field && field.value !== dismissed
-      ? typedMention(field.value, field.selectionStart)
-      : undefined;
-  const offered =
-    typed === undefined
-      ? []
-      : mentionable(conversation)
-          .filter(({ name }) => matches(name, typed))
-          .slice(0, MENTIONS_SHOWN);
-  const { active, option, onKeyDown } = useOptions(typed ?? "", offered.length, (index) => {
-    conversation.draft.mentioned.unshift(offered[index]!);
-    insert(`${offered[index]!.name} `, typed!.length);
-  });
-  useEffect(
-    () => void (typed !== undefined && quietly(loadMembers(room!))),
-    [typed === undefined],
-  );
-  const isOpen = offered.length > 0;
-  return {
-    attributes: isOpen
-      ? { "aria-controls": "mentions", "aria-activedescendant": `mentions-${active}` }
-      : {},
-    /** Returns whether it has handled the key. */
-    onKeyDown(event: KeyboardEvent): boolean {
-      if (!isOpen || !["Escape", "Tab"].includes(event.key)) return onKeyDown(event);
-      event.preventDefault();
-      if (event.key === "Tab") option("", active).onClick();
-      else dismiss(field!.value);
-      return true;
-    },
-    list: isOpen && (
-      <div id="mentions" class="options" role="listbox" aria-label={t("People")}>
-        {offered.map(({ jid, name }, index) => (
-          <div key={jid} class="row" {...option("mentions", index)}>
-            <Avatar jid={jid.includes("/") ? undefined : jid} name={name} size="small" />
-            {name}
-            <small>{!jid.includes("/") && person(jid).department}</small>
-          </div>
-        ))}
-      </div>
-    ),
-  };
 }
 
 /** Shown while the text exceeds the limit. */
@@ -221,12 +197,25 @@ function TooLong({
   );
 }
 
-export function Composer(props: Props) {
-  const { conversation, context, setContext } = props;
+function sendDraft(conversation: Conversation): void {
+  const { draft } = conversation;
+  const { edit, replyTo } = draft;
+  const { text: typed, mentioned: chosen } = edit ?? draft;
+  const text = typed.replace(/^\s*\n/, "").trimEnd();
+  const people = text.includes("@") ? mentionable(conversation) : [];
+  if (text && text !== edit?.message.body)
+    sendText(conversation, text, { people, chosen, corrects: edit?.message, replyTo });
+  endContext(conversation);
+  if (edit) return;
+  void sendFiles(conversation, draft.files.splice(0), text ? undefined : replyTo);
+  showNewest(conversation);
+}
+
+export function Composer({ conversation }: { conversation: Conversation }) {
   const { draft, title, room } = conversation;
   const label = room ? t("Message in {0}", title) : t("Message to {0}", title);
-  const { field, edited, changed, insert, update } = useField(props);
-  const mentions = useMentions(conversation, field.current, insert);
+  const { field, changed, edit, insert, format, update } = useField(conversation);
+  const completion = useCompletion(conversation, field.current, insert);
   const typing = useTyping(conversation);
   const chooser = useRef<HTMLInputElement>(null);
   const clear = () => {
@@ -234,88 +223,67 @@ export function Composer(props: Props) {
     changed();
   };
   const submit = () => {
+    const isEdit = draft.edit !== undefined;
     if (lengthProblem(field.current!.value)) return;
-    const text = field.current!.value.replace(/^\s*\n/, "").trimEnd();
-    const people = text.includes("@")
-      ? [...draft.mentioned.splice(0), ...mentionable(conversation)]
-      : [];
-    if (text && text !== edited?.body)
-      sendText(conversation, text, {
-        people,
-        corrects: edited,
-        replyTo: edited ? undefined : context?.message,
-      });
+    sendDraft(conversation);
     typing(false);
-    setContext();
-    if (edited) return;
-    void sendFiles(conversation, draft.files.splice(0));
-    clear();
-    showNewest(conversation);
+    if (!isEdit) clear();
   };
   const onKeyDown = (event: KeyboardEvent) => {
-    if (isComposing(event) || event.altKey || mentions.onKeyDown(event)) return;
+    if (isComposing(event) || event.altKey || completion.onKeyDown(event)) return;
+    const { key, shiftKey } = event;
+    const { value, selectionStart } = field.current!;
+    const isCommand = event.ctrlKey || event.metaKey;
+    const style = isCommand && !shiftKey && STYLE_KEYS[event.code];
     const last =
-      event.key === "ArrowUp" &&
-      !field.current!.value &&
-      conversation.timeline.messages.findLast(canEdit);
-    if (event.key === "Enter" && !event.shiftKey) submit();
-    else if (event.key === "Escape") setContext();
-    else if (last) setContext({ mode: "edit", message: last });
+      key === "ArrowUp" && !value && conversation.timeline.messages.findLast(canEdit);
+    const item = key === "Enter" && continueList(value, selectionStart);
+    if (key === "Enter" && (isCommand || !(shiftKey || isTouchScreen()))) submit();
+    else if (item) edit(item);
+    else if (style) format(style);
+    else if (key === "Escape") endContext(conversation);
+    else if (last) beginWriting(conversation, "edit", last);
     else return;
     event.preventDefault();
   };
   const paste = (event: ClipboardEvent) => {
-    const { files, types } = event.clipboardData!;
+    const data = event.clipboardData!;
+    const { value, selectionStart, selectionEnd } = field.current!;
+    const isInBlock = value.slice(0, selectionStart).split("```").length % 2 === 0;
+    const table = !isInBlock && writeTable(data.getData("text/plain"));
     // Office programs offer their text as a picture too.
-    if (files.length === 0 || (types.includes("text/plain") && types.includes("text/html")))
-      return;
+    const isText = data.types.includes("text/plain") && data.types.includes("text/html");
+    if (table) edit(asBlock(value, selectionStart, selectionEnd, table));
+    else if (data.files.length > 0 && !isText) addFiles(conversation, data.files);
+    else return;
     event.preventDefault();
-    addFiles(conversation, files);
   };
-  const remove = (file: File) => {
-    draft.files = draft.files.filter((one) => one !== file);
-    field.current!.focus();
-    update();
-  };
+  const { showsFormatting } = preferences;
   const isEmpty = !field.current?.value.trim() && draft.files.length === 0;
   return (
     <div class="composer-frame">
-      {mentions.list}
+      {completion.list}
       <div class="composer">
-        {context && (
-          <ContextLine
-            context={context}
-            cancel={() => {
-              setContext();
-              field.current!.focus();
-            }}
-          />
-        )}
-        {draft.files.length > 0 && (
-          <ul class="drafts" aria-label={t("Files to send")}>
-            {draft.files.map((file) => (
-              <DraftFile file={file} remove={() => remove(file)} />
-            ))}
-          </ul>
-        )}
+        <Additions conversation={conversation} />
         <TooLong
           conversation={conversation}
           text={field.current?.value ?? ""}
-          clear={edited ? undefined : clear}
+          clear={draft.edit ? undefined : clear}
         />
+        {showsFormatting && <Formatting apply={format} />}
         <div class="entry">
           <textarea
             ref={field}
             id="composer"
             rows={1}
             dir="auto"
-            enterkeyhint="send"
+            enterkeyhint={isTouchScreen() ? "enter" : "send"}
             aria-label={label}
             placeholder={label}
-            {...mentions.attributes}
+            {...completion.attributes}
             onInput={() => {
               changed();
-              if (!edited) typing(true);
+              if (!draft.edit) typing(true);
             }}
             onKeyDown={onKeyDown}
             onPaste={paste}
@@ -330,6 +298,12 @@ export function Composer(props: Props) {
               addFiles(conversation, input.files!);
               input.value = "";
             }}
+          />
+          <IconButton
+            icon={Type}
+            label={t("Formatting")}
+            isPressed={showsFormatting}
+            onClick={() => setPreferences({ showsFormatting: !showsFormatting })}
           />
           <IconButton
             icon={Paperclip}

@@ -12,7 +12,9 @@ import {
   Lock,
   MessageSquareDot,
   Paperclip,
-  Phone,
+  PhoneOutgoing,
+  Pin,
+  Presentation,
   Search,
   Star,
   StarOff,
@@ -21,26 +23,29 @@ import {
   X,
 } from "lucide-preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
+import { site } from "../connection/site";
 import { t } from "../i18n";
-import type { Message } from "../model/fold";
 import { telUrl } from "../model/format";
 import { levelOf } from "../state/alerts";
 import { hasAnnouncements } from "../state/announcements";
-import { me, report } from "../state/client";
+import { me, quietly, report } from "../state/client";
+import { loadPins } from "../state/collections";
 import type { Conversation, Options } from "../state/conversation";
 import { setOptions } from "../state/inbox";
 import { describeInvitation, enter, joinAndKeep, openRoom } from "../state/membership";
+import { sendText } from "../state/outbox";
 import { person } from "../state/people";
 import { markAllRead } from "../state/positions";
 import { preferences } from "../state/preferences";
 import { requestVoice } from "../state/room_admin";
 import { blocked, setBlocked } from "../state/roster";
 import { toast } from "../state/store";
-import { clearMark, closeConversation, showPanel, view } from "../state/view";
+import { clearMark, closeConversation, showNewest, showPanel, view } from "../state/view";
 import { ConversationAvatar, StateText, useWatchedState } from "./avatar";
 import { CallButtons, callMenu } from "./call";
 import { Card, personMenu } from "./card";
-import { addFiles, Composer, type Context } from "./composer";
+import { FilesPanel, PinsPanel } from "./collections";
+import { addFiles, Composer } from "./composer";
 import { Field, FormDialog, type MenuItems, show, showMenu } from "./layers";
 import { copyLinkItem } from "./links";
 import { Messages } from "./messages";
@@ -175,14 +180,54 @@ function back(): void {
   );
 }
 
+/** The tab opens first, because browsers allow that only right after a click. */
+function startMeeting(conversation: Conversation): void {
+  const url = site.meetingUrl!.replaceAll("{id}", crypto.randomUUID().replaceAll("-", ""));
+  open(url, "_blank", "noreferrer");
+  sendText(conversation, t("Join the meeting: {0}", url));
+  showNewest(conversation);
+}
+
+/** What only the open conversation offers. */
+function openItems(conversation: Conversation): MenuItems {
+  const { room, kind } = conversation;
+  return [
+    Boolean(site.meetingUrl) &&
+      !obstacle(conversation) && {
+        label: t("Start a meeting"),
+        icon: Presentation,
+        action: () => startMeeting(conversation),
+      },
+    room?.isLocal && {
+      label: t("Pinned messages"),
+      icon: Pin,
+      action: () => showPanel("pins"),
+    },
+    kind !== "announcement" && {
+      label: t("Files"),
+      icon: Paperclip,
+      action: () => showPanel("files"),
+    },
+  ];
+}
+
+function DialLink({ number }: { number: string }) {
+  const label = t("Dial {0} on the telephone", number);
+  return number ? (
+    <a class="icon-button only-wide" href={telUrl(number)} aria-label={label} title={label}>
+      <PhoneOutgoing />
+    </a>
+  ) : null;
+}
+
 function Heading({ conversation }: { conversation: Conversation }) {
   const { jid, kind, room, title, isMuted } = conversation;
   const state = useWatchedState(kind === "chat" ? jid : undefined);
-  const { work = "", title: job = "" } = kind === "chat" ? person(jid) : {};
+  const job = kind === "chat" ? person(jid).title : "";
   const toggle = (panel: typeof view.panel) =>
     showPanel(view.panel === panel ? undefined : panel);
   const canAdd = room ? mayInvite(room) : kind === "chat" && jid !== me;
-  const items = conversationMenu(conversation);
+  const items = [...openItems(conversation), "-" as const, ...conversationMenu(conversation)];
   return (
     <header class="heading">
       <IconButton icon={ArrowLeft} label={t("Back")} look="only-narrow" onClick={back} />
@@ -206,15 +251,15 @@ function Heading({ conversation }: { conversation: Conversation }) {
         </small>
       </div>
       <CallButtons address={conversation} />
-      {work && jid !== me && (
-        <a
-          class="icon-button only-wide"
-          href={telUrl(work)}
-          aria-label={t("Call {0}", work)}
-          title={t("Call {0}", work)}
-        >
-          <Phone />
-        </a>
+      {kind === "chat" && jid !== me && <DialLink number={person(jid).work} />}
+      {room && room.pins.length > 0 && (
+        <IconButton
+          icon={Pin}
+          label={t("{0} pinned messages", room.pins.length)}
+          look="only-wide"
+          isPressed={view.panel === "pins"}
+          onClick={() => toggle("pins")}
+        />
       )}
       {canAdd && (
         <IconButton
@@ -296,7 +341,12 @@ function obstacle(
 
 function Panel({ conversation }: { conversation: Conversation }) {
   const { jid, kind, room } = conversation;
-  const title = view.panel === "search" ? t("Search messages") : t("Details");
+  const title = {
+    search: t("Search messages"),
+    files: t("Files"),
+    pins: t("Pinned messages"),
+    details: t("Details"),
+  }[view.panel!];
   const panel = useRef<HTMLElement>(null);
   const close = () => {
     view.focusRequests++;
@@ -322,6 +372,10 @@ function Panel({ conversation }: { conversation: Conversation }) {
       </div>
       {view.panel === "search" ? (
         <SearchPanel conversation={conversation} />
+      ) : view.panel === "files" ? (
+        <FilesPanel conversation={conversation} />
+      ) : view.panel === "pins" ? (
+        <PinsPanel conversation={conversation} />
       ) : room ? (
         <RoomPanel conversation={conversation} />
       ) : (
@@ -332,7 +386,6 @@ function Panel({ conversation }: { conversation: Conversation }) {
 }
 
 export function ConversationView({ conversation }: { conversation: Conversation }) {
-  const [context, setContext] = useState<Context>();
   const [isDragging, setDragging] = useState(false);
   const [text, verb, action] = obstacle(conversation) ?? [];
   const { room, kind } = conversation;
@@ -353,11 +406,13 @@ export function ConversationView({ conversation }: { conversation: Conversation 
     setDragging(event.type === "dragover");
     if (event.type === "drop") addFiles(conversation, event.dataTransfer.files);
   };
-  const begin = (mode: Context["mode"], message: Message) => {
-    view.focusRequests++;
-    setContext({ mode, message });
-  };
-  const hasPanel = view.panel === "search" || (view.panel && (room || kind === "chat"));
+  // The room announces a change of its pins as a change of its configuration.
+  useEffect(() => void (room?.isLocal && room.info && quietly(loadPins(room))), [room?.info]);
+  const hasPanel =
+    view.panel &&
+    { search: true, files: true, pins: room?.isLocal, details: room ?? kind === "chat" }[
+      view.panel
+    ];
   return (
     <>
       <main
@@ -369,7 +424,7 @@ export function ConversationView({ conversation }: { conversation: Conversation 
         onDrop={drag}
       >
         <Heading conversation={conversation} />
-        <Messages conversation={conversation} begin={text ? undefined : begin} />
+        <Messages conversation={conversation} mayWrite={!text} />
         {text ? (
           <p class="obstacle" role="status">
             {text}
@@ -380,7 +435,7 @@ export function ConversationView({ conversation }: { conversation: Conversation 
             )}
           </p>
         ) : (
-          <Composer conversation={conversation} context={context} setContext={setContext} />
+          <Composer conversation={conversation} />
         )}
         {isDragging && (
           <p class="drop">

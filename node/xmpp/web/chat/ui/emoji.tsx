@@ -27,11 +27,11 @@ export const QUICK_EMOJIS = [
 const COLUMNS = 8;
 const SHOWN = 96; // at first, and as many more when the user scrolls
 
-type Emoji = [emoji: string, name: string];
+export type Emoji = [emoji: string, name: string];
 
 let all: Emoji[] | undefined;
 
-async function load(): Promise<Emoji[]> {
+export async function loadEmojis(): Promise<Emoji[]> {
   return (all ??= (await (await fetch("emoji.json")).json()) as Emoji[]);
 }
 
@@ -39,7 +39,7 @@ function Emojis({ choose }: { choose: (emoji: string) => void }) {
   const close = useClose();
   const [typed, setTyped] = useState("");
   const [limit, setLimit] = useState(SHOWN);
-  const { data = all ?? [] } = useRequest("", load);
+  const { data = all ?? [] } = useRequest("", loadEmojis);
   const text = typed.trim().toLowerCase();
   const quick = QUICK_EMOJIS.map(
     (emoji): Emoji => data.find(([one]) => one === emoji) ?? [emoji, emoji],

@@ -16,7 +16,7 @@ import { Search as MessageSearch } from "../state/search";
 import { closeConversation, openConversation } from "../state/view";
 import { Avatar, RoomAvatar, StateText, useWatchedState } from "./avatar";
 import { Results } from "./search";
-import { Empty, Loading, Problem, useOptions, useRequest } from "./widgets";
+import { Empty, isComposing, Loading, Problem, useOptions, useRequest } from "./widgets";
 
 const PEOPLE_MAX = 20;
 const ROOMS_MAX = 8;
@@ -159,7 +159,12 @@ export function Finder({ children }: { children: ComponentChildren }) {
             setSearch(undefined);
             setTyped(event.currentTarget.value);
           }}
-          onKeyDown={(event) => onKeyDown(event) || (event.key === "Escape" && setTyped(""))}
+          onKeyDown={(event) => {
+            if (onKeyDown(event) || isComposing(event)) return;
+            if (event.key === "Escape") setTyped("");
+            if (event.key === "Enter" && text && !people.isLoading && !isLoading)
+              setSearch(new MessageSearch({ words: text }));
+          }}
         />
       </div>
       {!text ? (
@@ -223,7 +228,8 @@ export function Finder({ children }: { children: ComponentChildren }) {
               (people.isLoading || isLoading ? (
                 <Loading />
               ) : (
-                <Empty icon={SearchX} title={t("Nothing was found.")}>
+                <Empty icon={SearchX} title={t("No person or room was found.")}>
+                  <p>{t("Press Enter to search all messages.")}</p>
                   <p>{t("Try the beginning of a name, a number, or a whole address.")}</p>
                 </Empty>
               ))}

@@ -17,7 +17,7 @@ import * as oauth from "../connection/oauth";
 import { site } from "../connection/site";
 import { Stream } from "../connection/stream";
 import { basic, discover, type Discovery, readUser } from "../connection/uds";
-import { language, setLanguage, t } from "../i18n";
+import { language, languageName, languages, setLanguage, t } from "../i18n";
 import { explain } from "../state/client";
 import { endPush } from "../state/push";
 import { Unreachable } from "./banner";
@@ -114,11 +114,11 @@ function LoginForm({ notice, done }: { notice: string; done: (stream: Stream) =>
       throw answer.unreachable;
     });
   };
-  const other = language === "ko" ? "en" : "ko";
-  const switchLanguage = () => {
-    setLanguage(other);
+  const switchLanguage = async (next: string) => {
+    localStorage.setItem("language", next);
+    const failure = await setLanguage(next).then(() => "", explain);
     document.title = t("Chat");
-    setOutcome({ problem: "", isBusy });
+    setOutcome({ problem: failure, isBusy });
   };
   return (
     <main id="login">
@@ -180,9 +180,18 @@ function LoginForm({ notice, done }: { notice: string; done: (stream: Stream) =>
         {site.loginNotice && <small id="login-notice">{site.loginNotice}</small>}
       </form>
       <p>
-        <button type="button" class="link" lang={other} onClick={switchLanguage}>
-          {other === "ko" ? "한국어" : "English"}
-        </button>
+        <select
+          id="language"
+          aria-label={t("Language")}
+          value={language}
+          onChange={(event) => void switchLanguage(event.currentTarget.value)}
+        >
+          {languages.map((one) => (
+            <option value={one} lang={one}>
+              {languageName(one)}
+            </option>
+          ))}
+        </select>
         <a href="licenses.txt">{t("Licences")}</a>
       </p>
     </main>

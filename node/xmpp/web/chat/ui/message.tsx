@@ -10,6 +10,7 @@ import {
   MessageSquareDot,
   MessageSquareText,
   Pencil,
+  Pin,
   Reply,
   SmilePlus,
   Trash2,
@@ -24,8 +25,9 @@ import { findKeywords } from "../model/mentions";
 import { summarize } from "../state/alerts";
 import { me, report } from "../state/client";
 import { authorName, type Conversation } from "../state/conversation";
-import { list } from "../state/inbox";
+import { beginWriting } from "../state/drafts";
 import { acceptInvitation } from "../state/membership";
+import { ownGroups, ownNames } from "../state/mentions";
 import { discard, isInOutbox, retry, sendRetraction, toggleReaction } from "../state/outbox";
 import { isServer } from "../state/people";
 import { preferences } from "../state/preferences";
@@ -35,6 +37,7 @@ import { Avatar, RoomAvatar } from "./avatar";
 import { Body } from "./body";
 import { CallLine } from "./call";
 import { showCard } from "./card";
+import { collectionItems } from "./collections";
 import { markUnread } from "./conversation";
 import { QUICK_EMOJIS, showEmojis } from "./emoji";
 import { FileCard } from "./file";
@@ -43,14 +46,10 @@ import { confirm, showMenu } from "./layers";
 import { copyLinkItem } from "./links";
 import { IconButton } from "./widgets";
 
-/** Starts a reply or an edit in the message field. */
-export type Begin = (mode: "reply" | "edit", message: Message) => void;
-
 interface Props {
   conversation: Conversation;
   message: Message;
-  /** Missing if the user cannot write. */
-  begin?: Begin;
+  mayWrite: boolean;
 }
 
 /** It stays the same when the archive confirms an own message. */
@@ -62,10 +61,10 @@ export function canEdit({ author, kind, file, id, delivery }: Message): boolean 
   return author === ME && kind === "text" && !file && id !== "" && !delivery;
 }
 
-function Actions({ conversation, message, begin }: Props) {
+function Actions({ conversation, message, mayWrite }: Props) {
   const { room } = conversation;
   const { jid, body, file, author, stanzaId } = message;
-  const canRefer = begin && referenceOf(message, room !== undefined) !== undefined;
+  const canRefer = mayWrite && referenceOf(message, room !== undefined) !== undefined;
   const react = (emoji: string) => toggleReaction(conversation, message, emoji);
   const remove =
     author === ME
@@ -98,6 +97,7 @@ function Actions({ conversation, message, begin }: Props) {
           icon: MessageSquareDot,
           action: () => markUnread(conversation, stanzaId),
         },
+      ...(stanzaId ? collectionItems(conversation, stanzaId, mayWrite) : []),
       jid !== undefined &&
         !isServer(jid) && {
           label: t("Show the profile"),
@@ -126,18 +126,26 @@ function Actions({ conversation, message, begin }: Props) {
             label={t("Add a reaction")}
             onClick={(anchor) => showEmojis(anchor, react)}
           />
-          <IconButton icon={Reply} label={t("Reply")} onClick={() => begin("reply", message)} />
+          <IconButton
+            icon={Reply}
+            label={t("Reply")}
+            onClick={() => beginWriting(conversation, "reply", message)}
+          />
         </>
       )}
-      {begin && canEdit(message) && (
-        <IconButton icon={Pencil} label={t("Edit")} onClick={() => begin("edit", message)} />
+      {mayWrite && canEdit(message) && (
+        <IconButton
+          icon={Pencil}
+          label={t("Edit")}
+          onClick={() => beginWriting(conversation, "edit", message)}
+        />
       )}
       <IconButton icon={Ellipsis} label={t("More")} hasMenu onClick={more} />
     </div>
   );
 }
 
-function Reactions({ conversation, message, begin }: Props) {
+function Reactions({ conversation, message, mayWrite }: Props) {
   const all = tally(message);
   return all.length === 0 ? null : (
     <div class="reactions">
@@ -146,7 +154,7 @@ function Reactions({ conversation, message, begin }: Props) {
           key={emoji}
           aria-pressed={items.some(({ author }) => author === ME)}
           title={items.map(authorName).join(", ")}
-          disabled={!begin}
+          disabled={!mayWrite}
           onClick={() => toggleReaction(conversation, message, emoji)}
         >
           <span class="emoji">{emoji}</span> {items.length}
@@ -266,7 +274,8 @@ export function MessageRow({ isContinued, ...props }: Props & { isContinued: boo
   const [isFocused, setFocused] = useState(false);
   const name = authorName(message) || conversation.title;
   const { room } = conversation;
-  const names = room && isMention ? [room.mentionNick, list.ownName] : [];
+  const names =
+    room && isMention ? [...ownNames(room), ...ownGroups().map((one) => `@${one}`)] : [];
   const keywords =
     author === ME || !room
       ? []
@@ -311,6 +320,12 @@ export function MessageRow({ isContinued, ...props }: Props & { isContinued: boo
             )}
             {stamp}
           </div>
+        )}
+        {stanzaId && room?.pins.includes(stanzaId) && (
+          <p class="pinned">
+            <Pin />
+            {t("Pinned")}
+          </p>
         )}
         <Quote {...props} />
         <Content message={message} keywords={keywords} />

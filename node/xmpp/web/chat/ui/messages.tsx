@@ -18,7 +18,7 @@ import { changed } from "../state/store";
 import { openConversation, readIfSeen, showNewest, showNextMention, view } from "../state/view";
 import { ConversationAvatar } from "./avatar";
 import { UploadCard } from "./file";
-import { type Begin, keyOf, MessageRow, TopicRow } from "./message";
+import { keyOf, MessageRow, TopicRow } from "./message";
 import { Loading, moveFocus, Problem } from "./widgets";
 
 const EDGE_PIXELS = 500; // from an end, where the next page is read
@@ -40,7 +40,7 @@ function progressOf(
   return has("received") ? t("Delivered") : "";
 }
 
-function rowsOf(conversation: Conversation, begin: Begin | undefined) {
+function rowsOf(conversation: Conversation, mayWrite: boolean) {
   const { messages } = conversation.timeline;
   const { divider: first } = conversation;
   const unread =
@@ -73,7 +73,7 @@ function rowsOf(conversation: Conversation, begin: Begin | undefined) {
             conversation={conversation}
             message={message}
             isContinued={isContinued}
-            begin={begin}
+            mayWrite={mayWrite}
           />
         )}
       </div>
@@ -191,15 +191,15 @@ function Beginning({ conversation }: { conversation: Conversation }) {
 
 export function Messages({
   conversation,
-  begin,
+  mayWrite,
 }: {
   conversation: Conversation;
-  begin?: Begin;
+  mayWrite: boolean;
 }) {
   const { timeline, room, problem, counter } = conversation;
   const { scroller, restore, onScroll } = useScrolling(conversation);
   const rows = useMemo(
-    () => rowsOf(conversation, begin),
+    () => rowsOf(conversation, mayWrite),
     [
       timeline.messages,
       peopleVersion,
@@ -207,8 +207,8 @@ export function Messages({
       locale(),
       conversation.target,
       conversation.divider,
-      !begin,
-      room?.self?.role,
+      mayWrite,
+      ...(room ? [room.pins, room.self?.role] : []),
       preferences.keywords.join(),
       stream.socket.server,
       new Date().getDate(),

@@ -204,6 +204,7 @@ function Option({ field }: { field: Element }) {
     whois: t("Who sees real addresses"),
     allowpm: t("Who can send private messages"),
     lang: t("Language"),
+    "{urn:presenced:muc:0}limit_mentions": t("Only moderators can mention everybody or a team"),
     presencebroadcast: t("Whose presence is shown"),
   };
   const label =

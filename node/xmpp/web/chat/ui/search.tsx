@@ -12,6 +12,7 @@ import { listed } from "../state/inbox";
 import { type Found, type Query, Search } from "../state/search";
 import { openConversation, showPanel } from "../state/view";
 import { Avatar } from "./avatar";
+import { FileCard } from "./file";
 import { Empty, isComposing, Loading, moveFocus, Problem } from "./widgets";
 
 const LEAD = 40; // characters before the first match
@@ -46,7 +47,12 @@ function Excerpt({ text, words }: { text: string; words: string }) {
   );
 }
 
-function Result({
+/** On a narrow screen, the panel covers the messages. */
+export function uncoverMessages(): void {
+  if (!document.querySelector<HTMLElement>("#messages")?.offsetParent) showPanel(undefined);
+}
+
+export function Result({
   found: { address, item, corrected },
   query,
   open,
@@ -60,33 +66,31 @@ function Result({
   const { mentions, readIndex } = counter.summary;
   const isNew = query.isForMentions && mentions > 0 && parseInt(item.stanzaId!) > readIndex;
   return (
-    <li>
-      <button class="row" onClick={open}>
-        <Avatar jid={item.jid} name={name} size="small" />
-        <span class="lines">
-          <strong>
-            {name}
-            {!query.conversation && (room || item.author === ME) && ` → ${title}`}
-          </strong>
-          <small>
-            {fullTime(item.time, locale())}{" "}
-            {(item.kind === "correction" || corrected) && t("(edited)")}
-          </small>
-          <Excerpt
-            text={
-              [item.subject, corrected ?? item.body].filter(Boolean).join(": ") ||
-              (item.file?.name ?? "")
-            }
-            words={query.words ?? ""}
-          />
+    <button class="row" onClick={open}>
+      <Avatar jid={item.jid} name={name} size="small" />
+      <span class="lines">
+        <strong>
+          {name}
+          {!query.conversation && (room || item.author === ME) && ` → ${title}`}
+        </strong>
+        <small>
+          {fullTime(item.time, locale())}{" "}
+          {(item.kind === "correction" || corrected) && t("(edited)")}
+        </small>
+        <Excerpt
+          text={
+            [item.subject, corrected ?? item.body].filter(Boolean).join(": ") ||
+            (query.isForFiles ? "" : (item.file?.name ?? ""))
+          }
+          words={query.words ?? ""}
+        />
+      </span>
+      {isNew && (
+        <span class="badge mentions" role="img" aria-label={t("Unread")}>
+          @
         </span>
-        {isNew && (
-          <span class="badge mentions" role="img" aria-label={t("Unread")}>
-            @
-          </span>
-        )}
-      </button>
-    </li>
+      )}
+    </button>
   );
 }
 
@@ -122,18 +126,19 @@ export function Results({
   const nothing = query.isForMentions ? (
     <Empty icon={AtSign} title={t("Nobody has mentioned you in the last 30 days.")} />
   ) : (
-    <Empty icon={SearchX} title={t("No message was found.")} />
+    <Empty
+      icon={SearchX}
+      title={query.isForFiles ? t("No files were shared here.") : t("No message was found.")}
+    />
   );
   return (
     <>
       <ul id={id} class="results" onKeyDown={(event) => moveFocus(event, ".row")}>
         {distinct(found).map((one) => (
-          <Result
-            key={`${one.address.jid} ${one.item.stanzaId}`}
-            found={one}
-            query={query}
-            open={() => open(one)}
-          />
+          <li key={`${one.address.jid} ${one.item.stanzaId}`}>
+            <Result found={one} query={query} open={() => open(one)} />
+            {query.isForFiles && <FileCard file={one.item.file!} />}
+          </li>
         ))}
       </ul>
       <Problem
@@ -187,7 +192,7 @@ export function SearchPanel({ conversation }: { conversation: Conversation }) {
   };
   const opening = ({ address }: Found) => {
     kept = { jid: address.jid, search: search! };
-    if (!document.querySelector<HTMLElement>("#messages")?.offsetParent) showPanel(undefined); // it covers the messages
+    uncoverMessages();
   };
   return (
     <>

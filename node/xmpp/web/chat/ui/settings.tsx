@@ -2,7 +2,7 @@
 // The user's settings. Each change applies at once.
 import { useRef } from "preact/hooks";
 import { Refused } from "../connection/account";
-import { type Language, language, t } from "../i18n";
+import { language, languageName, languages, t } from "../i18n";
 import { playSound } from "../state/alerts";
 import { me, report, stream } from "../state/client";
 import { askIdlePermission, idlePermission } from "../state/idle";
@@ -15,6 +15,7 @@ import { Avatar } from "./avatar";
 import { DevicePasswordSettings } from "./device_passwords";
 import { BrowserSettings } from "./installed";
 import { Dialog, Field, FormDialog, show } from "./layers";
+import { QuietHoursSettings } from "./quiet_hours";
 
 const KEYWORDS_MAX = 50;
 
@@ -234,6 +235,7 @@ function Settings() {
       <div class="dialog-body settings">
         <Account />
         <Notifications />
+        <QuietHoursSettings />
         <AutomaticAway />
         <BrowserSettings />
         <DevicePasswordSettings />
@@ -249,14 +251,11 @@ function Settings() {
               ["dark", t("Dark")],
             ]}
           />
-          <Choice<Language>
+          <Choice
             label={t("Language")}
             value={language}
             choose={(next) => setPreferences({ language: next })}
-            options={[
-              ["en", "English"],
-              ["ko", "한국어"],
-            ]}
+            options={languages.map((one) => [one, languageName(one)])}
           />
         </section>
         {blocked.size > 0 && (
@@ -277,6 +276,7 @@ function Settings() {
             {t(
               "Ctrl+K searches. Alt+↑ and Alt+↓ change the conversation. ↑ edits your last message.",
             )}{" "}
+            {t("Alt+Shift+A answers a call.")}{" "}
             <a href="licenses.txt" target="_blank">
               {t("Licences")}
             </a>

@@ -3,6 +3,7 @@
 import {
   BellOff,
   BellRing,
+  Bookmark,
   BookUser,
   Clock,
   Compass,
@@ -14,15 +15,19 @@ import {
   Star,
   UserPlus,
   Users,
+  VolumeX,
   X,
 } from "lucide-preact";
 import { useState } from "preact/hooks";
 import { locale, t } from "../i18n";
-import { shortTime } from "../model/format";
+import { clockTime, daysBetween, fullTime, shortTime } from "../model/format";
 import { ME } from "../model/item";
+import { isQuiet } from "../model/quiet";
 import { summarize } from "../state/alerts";
 import { me, report, stream } from "../state/client";
 import { authorName, type Conversation } from "../state/conversation";
+import { conversationsWithWork } from "../state/drafts";
+import { uploads } from "../state/files";
 import { askIdlePermission, idlePermission } from "../state/idle";
 import { list, listed, loadList, loadNextPage, unreadTotal } from "../state/inbox";
 import { declineInvitation, describeInvitation, openRoom } from "../state/membership";
@@ -32,8 +37,11 @@ import { preferences, setPreferences } from "../state/preferences";
 import { describe, type State, stateOf } from "../state/presence";
 import { answerRequest, requests } from "../state/roster";
 import { logOut } from "../state/session";
+import { chosenStatus } from "../state/status";
 import { openConversation, view } from "../state/view";
-import { Avatar, ConversationAvatar, RoomAvatar } from "./avatar";
+import { mayPlay } from "../state/worker";
+import { Avatar, ConversationAvatar, RoomAvatar, useWatchedState } from "./avatar";
+import { showSaved } from "./collections";
 import { showAddContact, showDirectoryGroups } from "./contact_dialogs";
 import { Contacts } from "./contacts";
 import { conversationMenu } from "./conversation";
@@ -60,9 +68,19 @@ function showOwnMenu(anchor: HTMLElement): void {
   showMenu(anchor, t("Status and settings"), [
     ...statusItems(),
     "-",
+    { label: t("Saved messages"), icon: Bookmark, action: showSaved },
     { label: t("Settings"), icon: Settings, action: showSettings },
     { label: t("Log out"), icon: LogOut, action: leave },
   ]);
+}
+
+function ownNotes(): string[] {
+  const { until } = chosenStatus();
+  const end = (daysBetween(Date.now(), until) === 0 ? clockTime : fullTime)(until, locale());
+  return [
+    until ? t("until {0}", end) : "",
+    isQuiet(preferences.quietHours, Date.now()) ? t("Quiet hours") : "",
+  ].filter(Boolean);
 }
 
 function Head() {
@@ -86,7 +104,7 @@ function Head() {
         <Avatar jid={me} state={state} />
         <span class="lines">
           <strong>{nameOf(me)}</strong>
-          <span class="state">{describe(state)}</span>
+          <span class="state">{[describe(state), ...ownNotes()].join(" · ")}</span>
         </span>
       </button>
       <IconButton icon={SquarePen} label={t("New")} hasMenu onClick={showNew} />
@@ -94,8 +112,18 @@ function Head() {
   );
 }
 
-function previewOf({ counter, room, draft, typing, jid }: Conversation) {
-  const { last } = counter.summary;
+/** What the user has to take care of. */
+function troubleOf({ jid, draft }: Conversation) {
+  const failed = [...uploads].find(
+    ({ conversation, problem }) => conversation.jid === jid && problem,
+  );
+  const name = failed?.file.name ?? draft.lostFiles[0];
+  if (name)
+    return (
+      <>
+        <em class="bad">{t("Not sent.")}</em> {name}
+      </>
+    );
   const stuck = unsent().findLast(
     ({ conversation, phase }) =>
       conversation.jid === jid && (phase === "failed" || !stream.isConnected),
@@ -109,11 +137,17 @@ function previewOf({ counter, room, draft, typing, jid }: Conversation) {
         {summarize(stuck.item)}
       </>
     );
+  return undefined;
+}
+
+function previewOf({ counter, room, draft, typing, jid }: Conversation) {
+  const { last } = counter.summary;
+  const text = draft.edit?.text ?? (draft.text || draft.files[0]?.name);
   if (typing.size > 0 && !room) return <em>{t("typing…")}</em>;
-  if (draft.text && view.open?.jid !== jid)
+  if (text && view.open?.jid !== jid)
     return (
       <>
-        <em>{t("Draft:")}</em> {draft.text}
+        <em>{t("Draft:")}</em> {text}
       </>
     );
   if (!last) return list.problem ? "" : t("No messages yet");
@@ -133,6 +167,7 @@ function Row({ conversation, isTabStop }: { conversation: Conversation; isTabSto
       summary: { unread, mentions, time },
     },
   } = conversation;
+  const state = useWatchedState(conversation.kind === "chat" ? jid : undefined);
   const menu = (event: MouseEvent) => {
     event.preventDefault();
     showMenu(event.currentTarget as HTMLElement, title, conversationMenu(conversation));
@@ -151,12 +186,13 @@ function Row({ conversation, isTabStop }: { conversation: Conversation; isTabSto
         <span class="lines">
           <span class="line">
             <strong>{title}</strong>
+            {state && <span class="unseen">{describe(state)}</span>}
             {isFavourite && <Star class="favourite" aria-label={t("Favourite")} role="img" />}
             {isMuted && <BellOff aria-label={t("Muted")} role="img" />}
             {time > 0 && <time>{shortTime(time, Date.now(), locale())}</time>}
           </span>
           <span class="line">
-            <span class="preview">{previewOf(conversation)}</span>
+            <span class="preview">{troubleOf(conversation) ?? previewOf(conversation)}</span>
             {mentions > 0 && (
               <span
                 class="badge mentions"
@@ -234,7 +270,8 @@ function Requests() {
 function Conversations() {
   const [limit, setLimit] = useState(ROWS);
   const all = listed();
-  if (view.open && !view.open.isListed && list.isLoaded) all.unshift(view.open);
+  const unlisted = new Set([...(view.open ? [view.open] : []), ...conversationsWithWork()]);
+  all.unshift(...[...unlisted].filter(({ isListed }) => !isListed));
   const shown = all.slice(0, limit);
   const tabStop = shown.find((one) => one === view.open) ?? shown[0];
   const more = () => {
@@ -347,6 +384,12 @@ export function Sidebar() {
         </div>
       </Finder>
       <NotificationOffer />
+      {preferences.hasSound && !mayPlay() && (
+        <p id="mute-notice" class="offer">
+          <VolumeX />
+          <button class="link">{t("Click here to allow sounds")}</button>
+        </p>
+      )}
     </nav>
   );
 }

@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: Apache-2.0
+// What the user has written and the server does not have: drafts, edits, replies and unsent messages. They
+// are in sessionStorage under the login's ID, so they outlast a reload, and end with the tab or the login.
+import { load, save } from "../connection/account";
+import type { Message } from "../model/fold";
+import type { Item } from "../model/item";
+import { type Conversation, conversationOf, conversations, type Draft } from "./conversation";
+import { uploads } from "./files";
+import { type Kept, keptOf, restore, unsent } from "./outbox";
+import type { Address } from "./parse";
+import { batched, changedNow } from "./store";
+import { view } from "./view";
+
+const PREFIX = "drafts ";
+const SAVE_MS = 300;
+
+type Stored = Address & { draft: Draft; unsent: Kept[] };
+
+/** Empty after the end of the login. */
+let key = "";
+
+export function hasDraft({
+  draft: { text, files, lostFiles, replyTo, edit },
+}: Conversation): boolean {
+  return Boolean(text.trim() || files.length > 0 || lostFiles.length > 0 || replyTo || edit);
+}
+
+export function conversationsWithWork(): Set<Conversation> {
+  return new Set([
+    ...[...unsent(), ...uploads].map(({ conversation }) => conversation),
+    ...[...conversations.values()].filter(hasDraft),
+  ]);
+}
+
+/** Of a file, only the name can be kept. */
+function storedOf(conversation: Conversation): Stored {
+  const { jid, kind, draft } = conversation;
+  const sending = [...uploads].filter((one) => one.conversation === conversation);
+  const names = [...sending.map(({ file }) => file), ...draft.files].map(({ name }) => name);
+  const lostFiles = [...new Set([...draft.lostFiles, ...names])];
+  return { jid, kind, draft: { ...draft, files: [], lostFiles }, unsent: keptOf(conversation) };
+}
+
+function saveNow(): void {
+  const stored = key ? [...conversationsWithWork()].map(storedOf) : [];
+  try {
+    if (stored.length > 0) return save(key, stored);
+  } catch {
+    // The storage is full, and an older state would bring back what was sent. The page warns before it closes.
+  }
+  sessionStorage.removeItem(key);
+}
+
+export const saveDrafts = batched(SAVE_MS, saveNow);
+
+export function restoreDrafts(loginId: string): void {
+  key = PREFIX + loginId;
+  for (const other of Object.keys(sessionStorage))
+    if (other.startsWith(PREFIX) && other !== key) sessionStorage.removeItem(other);
+  for (const stored of load<Stored[]>(key) ?? []) {
+    const conversation = Object.assign(conversationOf(stored), { draft: stored.draft });
+    for (const kept of stored.unsent) restore(conversation, kept);
+  }
+  addEventListener("pagehide", saveNow);
+}
+
+export function forgetDrafts(): void {
+  sessionStorage.removeItem(key);
+  key = "";
+}
+
+/** Starts a reply or an edit in the message field. */
+export function beginWriting(
+  { draft }: Conversation,
+  mode: "reply" | "edit",
+  from: Message,
+): void {
+  const { original, body, mentions = [], stanzaId } = from;
+  const message: Item = { ...original, body, stanzaId };
+  const mentioned = mentions.map(({ jid, text }) => ({ jid, name: text.slice(1) }));
+  if (mode === "edit") draft.edit = { message, text: body, mentioned };
+  else Object.assign(draft, { replyTo: message, edit: undefined });
+  view.focusRequests++;
+  changedNow();
+}
