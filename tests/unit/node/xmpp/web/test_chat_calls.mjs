@@ -2,7 +2,7 @@
 // The web client's call history, SDP mapping and links. tests/scenario/web_model.py runs it.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { fromCandidate, toCandidate, toContents, toSdp } from "../../../../../node/xmpp/web/chat/call/mapping";
+import { fromCandidate, narrow, toCandidate, toContents, toSdp } from "../../../../../node/xmpp/web/chat/call/mapping";
 import { tag, toXml } from "../../../../../node/xmpp/web/chat/call/tag";
 import { duration } from "../../../../../node/xmpp/web/chat/model/call";
 import { fold } from "../../../../../node/xmpp/web/chat/model/fold";
@@ -62,6 +62,25 @@ test("SDP keeps its lines through Jingle", () => {
   const candidate = "candidate:7 1 udp 100 192.0.2.1 5000 typ relay raddr 0.0.0.0 rport 0";
   assert.equal(fromCandidate(toCandidate(candidate, "a")), candidate);
   assert.equal(toXml(tag("a", { b: '"<&', c: undefined })), '<a b="&#34;&#60;&#38;"></a>');
+});
+
+test("a content is narrowed to what both parties have", () => {
+  const contentOf = (lines) => toContents(["v=0", ...lines].join("\r\n"), "initiator")[0];
+  const sdpOf = (content) => toSdp([content], { author: "initiator", version: 1 });
+  const more = ["a=extmap:4 urn:ietf:params:rtp-hdrext:sdes:mid", "a=rtpmap:98 VP9/90000"];
+  const offer = contentOf([`${VIDEO[0]} 98`, ...VIDEO.slice(1), ...more]);
+  const before = structuredClone(offer);
+  const narrowed = (from = "", to = "") => sdpOf(narrow(offer, contentOf(VIDEO.map((line) => line.replaceAll(from, to)))));
+
+  assert.equal(narrowed(), sdpOf(contentOf(VIDEO)));
+  assert.equal(narrowed("VP8", "vp8"), narrowed());
+  assert.equal(sdpOf(narrow(offer, offer)), sdpOf(offer));
+  // An extension must have the same ID and the same URI.
+  assert.doesNotMatch(narrowed("extmap:3", "extmap:4"), /extmap/);
+  // If the answer has renumbered every codec, all stay.
+  assert.match(narrowed(/\b9([67])\b/g, "11$1"), /SAVPF 96 97 98\r\n/);
+  assert.match(sdpOf(narrow(offer, undefined)), /m=video 0 /);
+  assert.deepEqual(offer, before);
 });
 
 test("links", () => {
