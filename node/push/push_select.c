@@ -17,6 +17,7 @@
 #include "node/xmpp/pep/pep_batch.h"
 #include "proto/xml/xml_writer.h"
 #include "proto/xmpp/core/xmpp_ns.h"
+#include "proto/xmpp/ext/bookmarks.h"
 #include "proto/xmpp/im/quiet_hours.h"
 #include "replication/read/read.h"
 #include "replication/read/read_archive_id.h"
@@ -232,13 +233,31 @@ static Store__RoomAffiliation select_affiliation(const struct select_job *job, s
     return read_room_affiliation(job->view, span_text(job->event->row->user), user);
 }
 
+/* The web client joins under the user's ID if it knows no name. As in the conversation list,
+ * that is a nickname only once a bookmark has it. */
+static struct span select_mention_nick(struct select_job *job, const Admin__PushDevice *device,
+                                       struct span nick)
+{
+    const struct span user = im_bare(span_text(device->name));
+    READ_OWNED Store__ItemRow *bookmark = NULL;
+
+    if (!push_device_is_browser(device) ||
+        !span_equal(nick, span_first(user, span_index(user, '@'))) ||
+        read_item(job->view, user, SPAN(BOOKMARKS_NODE), span_text(job->event->row->user),
+                  &bookmark) == 1)
+        return nick;
+    return room_mention_default_nick(user, &job->arena);
+}
+
 /* occupant: NULL if the device sleeps; it can then only fetch what the room archives. */
-static enum push_content_kind select_kind_in_room(struct select_job *job, struct span user,
+static enum push_content_kind select_kind_in_room(struct select_job *job,
+                                                  const Admin__PushDevice *device,
                                                   struct span nick,
                                                   const Store__RoomOccupantRow *occupant)
 {
     const Store__MessageRow *message = job->event->message;
     const Store__RoomMessage *groupchat = message->room;
+    const struct span user = im_bare(span_text(device->name));
     const struct span to_nick = im_resource(span_text(message->to));
     const bool is_archived = message->class_ == STORE__MESSAGE_CLASS__KEEP &&
                              !(job->room->config && job->room->config->is_passing);
@@ -247,7 +266,7 @@ static enum push_content_kind select_kind_in_room(struct select_job *job, struct
         (occupant ? span_is(nick, groupchat->nick) : !is_archived))
         return PUSH_CONTENT_NONE;
     if (!groupchat->only_user[0])
-        return select_room_kind(job, user, nick);
+        return select_room_kind(job, user, select_mention_nick(job, device, nick));
     return occupant && span_is(user, groupchat->only_user) &&
                    (span_is_none(to_nick) || span_equal(to_nick, nick))
                ? job->content.kind
@@ -276,7 +295,7 @@ static bool select_in_room(struct select_job *job, const Admin__PushRoom *joined
          !read_wall_room_excludes(job->view, span_text(job->event->row->user), user)))
         select_notify(job, device, l,
                       (struct push_select_notice){
-                          .kind = select_kind_in_room(job, user, nick, occupant)});
+                          .kind = select_kind_in_room(job, device, nick, occupant)});
     return access != PUSH_ROOM_STALE;
 }
 

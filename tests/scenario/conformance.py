@@ -284,6 +284,7 @@ def room_forms_match_the_registry():
         f"muc#roomconfig_{name}": kind for kind, names in types.items() for name in names.split()
     }
     wanted["{urn:presenced:muc:0}large_above"] = "list-single"  # XEP-0068, 3.4
+    wanted["{urn:presenced:muc:0}limit_mentions"] = "boolean"
     found = fields(owner.ask(f"<query xmlns='{MUC}#owner'/>", to=room))
     expect(
         {var: f.get("type") for var, f in found.items()} == {"FORM_TYPE": "hidden", **wanted}, found

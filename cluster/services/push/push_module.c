@@ -32,6 +32,9 @@ static char *push_error_of(const struct statedb_view *view, const Admin__PushApp
 {
     Admin__PushAppStatus *status = NULL;
 
+    /* An earlier release may have left an error for all hosts, which no success clears. */
+    if (push_provider_of(app) == PUSH_PROVIDER_WEB && !(host && host[0]))
+        return NULL;
     return OBJECT_READ(view, kinds_push_status, push_provider_status_name(app, host, arena),
                        arena, &status) == 1 &&
                    status->error[0]

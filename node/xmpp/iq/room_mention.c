@@ -58,14 +58,29 @@ static bool mentioned_look_up(struct room_mention *who)
     return who->entered > 0;
 }
 
-/* The nickname by which an occupant JID means the user. A namesake has another. */
+static struct span mentioned_id(const struct room_mention *who)
+{
+    return span_first(who->user, span_index(who->user, '@'));
+}
+
+static bool mentioned_has_nick(const struct room_mention *who)
+{
+    return !span_has_prefix(who->nick, SPAN("@")) ||
+           !span_equal(span_from(who->nick, 1), mentioned_id(who));
+}
+
+/* The nickname by which an occupant JID means the user. For a user who is not in the room, it
+ * is the one that a client would join with, unless a namesake has that. */
 static struct span mentioned_occupant_nick(struct room_mention *who)
 {
+    READ_OWNED Store__RoomOccupantRow *holder = NULL;
+
     if (mentioned_look_up(who))
         return span_of(who->occupant_nick, who->occupant_nick_size);
-    if (!span_has_prefix(who->nick, SPAN("@")))
-        return who->nick;
-    return who->name.size ? who->name : span_from(who->nick, 1);
+    const struct span nick = mentioned_has_nick(who) ? who->nick
+                             : who->name.size        ? who->name
+                                                     : mentioned_id(who);
+    return read_room_nick(who->view, who->room, nick, &holder) == 1 ? SPAN_NONE : nick;
 }
 
 /* A mirror and another server's room have other IDs, so there the reply's `to` counts. */
@@ -101,10 +116,8 @@ static bool mentioned_in_group(struct room_mention *who, const Store__MessageRow
 bool room_mention_is_in(struct room_mention *who, const Store__MessageRow *m, uint64_t index,
                         const struct mention_text *text)
 {
-    const struct span id = span_first(who->user, span_index(who->user, '@'));
-
-    return (!span_has_prefix(who->nick, SPAN("@")) && mention_has_word(text, who->nick)) ||
-           mention_has_word(text, who->name) || mention_has_at(text, id) ||
+    return (mentioned_has_nick(who) && mention_has_word(text, who->nick)) ||
+           mention_has_word(text, who->name) || mention_has_at(text, mentioned_id(who)) ||
            mention_refers_to(text, who->user,
                              text->has_occupant_reference ? mentioned_occupant_nick(who)
                                                           : who->nick) ||

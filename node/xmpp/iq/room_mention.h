@@ -14,7 +14,7 @@ enum { ROOM_MENTION_EDITS_MAX = 64, ROOM_MENTION_NICK_MAX = 1023 };
 struct room_mention {
     const struct statedb_view *view;
     struct span room, user;
-    struct span nick; /* it counts as a word; one that begins with "@" is the user's ID */
+    struct span nick; /* it counts as a word; room_mention_default_nick() does not */
     struct span name; /* in the directory, or empty */
 
     bool is_looked_up;

@@ -2,31 +2,39 @@
 #include "node/xmpp/muc/muc_pins.h"
 
 #include "base/util/decimal.h"
-#include "node/im/core/im.h"
 #include "node/xmpp/muc/muc_iq.h"
+#include "replication/apply/chat/room_privilege.h"
 #include "replication/raft/level.h"
 #include "replication/read/read.h"
+#include "replication/read/read_archive.h"
 #include "replication/read/read_room.h"
 
-/* Whether the room still has this message to all its occupants. */
+/* Whether the room's archive still shows this message. */
 static bool muc_pins_has_message(const struct xmpp_iq *iq, uint64_t index)
 {
     READ_OWNED Store__MessageRow *m = NULL;
+    struct read_archive_position position;
 
-    return read_message(xmpp_iq_view(iq), index, &m) == 1 && m->room && !m->is_retracted &&
-           !m->room->is_retracted && !read_room_is_private(m) &&
-           span_equal(im_bare(span_text(m->to)), address_bare(&iq->to));
+    return read_archive_find_shown(xmpp_iq_view(iq), address_bare(&iq->to), index, &position) ==
+               1 &&
+           read_message(xmpp_iq_view(iq), index, &m) == 1 && !m->is_retracted &&
+           !(m->room && m->room->is_retracted);
 }
 
-static void muc_pins_list(struct xmpp_iq *iq)
+/* A pin whose message is gone, or 0. A new pin replaces it, so that a full list loses none that
+ * is still shown. */
+static uint64_t muc_pins_find_stale(const struct xmpp_iq *iq, const Store__RoomRow *row)
+{
+    for (size_t i = 0; row->n_pinned == READ_ROOM_PINS_MAX && i < row->n_pinned; i++)
+        if (!muc_pins_has_message(iq, row->pinned[i]))
+            return row->pinned[i];
+    return 0;
+}
+
+static void muc_pins_list(struct xmpp_iq *iq, const Store__RoomRow *row)
 {
     struct xml_node *pins = xml_node_new(iq->arena, "pins", MUC_PINS_NS);
-    READ_OWNED Store__RoomRow *row = NULL;
 
-    if (read_room(xmpp_iq_view(iq), address_bare(&iq->to), &row) != 1) {
-        xmpp_iq_fail(iq, STANZA_ERROR_ITEM_NOT_FOUND);
-        return;
-    }
     for (size_t i = row->n_pinned; i-- > 0;)
         if (muc_pins_has_message(iq, row->pinned[i]))
             xml_node_set_number(iq->arena,
@@ -35,21 +43,38 @@ static void muc_pins_list(struct xmpp_iq *iq)
     xmpp_iq_result(iq, pins);
 }
 
-void muc_pins_handle(struct xmpp_iq *iq, const struct xml_node *payload)
+static void muc_pins_change(struct xmpp_iq *iq, const Store__RoomRow *row,
+                            const struct xml_node *payload)
 {
     const struct xml_node *pin = xml_node_child(payload, "pin", MUC_PINS_NS);
     const struct xml_node *step = pin ? pin : xml_node_child(payload, "unpin", MUC_PINS_NS);
     Store__RoomChange change = STORE__ROOM_CHANGE__INIT;
     uint64_t *index = pin ? &change.pin : &change.unpin;
+    const struct muc_iq_requester requester = muc_iq_requester(iq);
 
-    if (!muc_iq_may_read(iq))
+    if (pin)
+        change.unpin = muc_pins_find_stale(iq, row);
+    if (!room_privilege_may_set_subject(
+            (struct room_privilege){requester.affiliation, requester.role}, row->config))
         xmpp_iq_fail(iq, STANZA_ERROR_FORBIDDEN);
-    else if (iq->stanza->type == STANZA_GET)
-        muc_pins_list(iq);
     else if (!step || decimal_u64(xml_node_attr(step, "id"), index) < 0 || *index == 0)
         xmpp_iq_fail(iq, STANZA_ERROR_BAD_REQUEST);
     else if (pin && !muc_pins_has_message(iq, *index))
         xmpp_iq_fail(iq, STANZA_ERROR_ITEM_NOT_FOUND);
     else if (xmpp_iq_require_level(iq, LEVEL_TEAMWORK))
         muc_iq_change(iq, &change);
+}
+
+void muc_pins_handle(struct xmpp_iq *iq, const struct xml_node *payload)
+{
+    READ_OWNED Store__RoomRow *row = NULL;
+
+    if (read_room(xmpp_iq_view(iq), address_bare(&iq->to), &row) != 1)
+        xmpp_iq_fail(iq, STANZA_ERROR_ITEM_NOT_FOUND);
+    else if (!muc_iq_may_read(iq))
+        xmpp_iq_fail(iq, STANZA_ERROR_FORBIDDEN);
+    else if (iq->stanza->type == STANZA_GET)
+        muc_pins_list(iq, row);
+    else
+        muc_pins_change(iq, row, payload);
 }

@@ -112,9 +112,9 @@ void displayed_marker_take(struct xmpp_session *f, struct arena *arena,
     const struct span with = is_private ? address_full(to) : bare;
     struct xml_node *displayed = xml_node_new(arena, "displayed", READ_CONVERSATION_POSITIONS);
     stanza_id_add(arena, displayed, is_in_room ? bare : span_text(f->user), id);
+    /* The marker tells the contact, so the position is no secret. */
     if (!is_in_room && xml_node_child(message->node, "displayed", XMPP_NS_MARKERS))
-        xml_node_add_new(arena, displayed, "shared",
-                         READ_CONVERSATION_OPTIONS); /* it is told */
+        xml_node_add_new(arena, displayed, "shared", READ_CONVERSATION_OPTIONS);
     pubsub_stanza_format_payload(&payload, displayed);
     if (with.size <= PUBSUB_STANZA_NAME_MAX)
         position_batch_add(f->session, with, strbuf_span(&payload),

@@ -4,13 +4,14 @@
 #include <strings.h>
 
 #include "base/util/decimal.h"
+#include "proto/http/http_params.h"
 #include "proto/xmpp/core/xmpp_ns.h"
 
 #define MENTION_NS_REFERENCE "urn:xmpp:reference:0"
 #define MENTION_NS_REPLY     "urn:xmpp:reply:0"
 #define MENTION_NS_FALLBACK  "urn:xmpp:fallback:0"
 
-enum { MENTION_REFERENCES_MAX = 200 }; /* whose spans are left out; each costs one pass */
+enum { MENTION_REFERENCES_MAX = 200 }; /* whose spans are left out */
 
 /* Only ASCII counts: in Korean and Japanese, a suffix follows a name without a blank. */
 static bool mention_is_word_at(struct span text, size_t at)
@@ -28,8 +29,9 @@ static bool mention_is_name_at(struct span text, size_t at, struct span name)
 
 bool mention_has_word(const struct mention_text *text, struct span name)
 {
-    for (size_t at = 0; at < text->words.size; at++)
-        if ((at == 0 || !mention_is_word_at(text->words, at - 1)) &&
+    for (size_t at = 0; name.size && at < text->words.size; at++)
+        if ((text->words.ptr[at] | 0x20) == (name.ptr[0] | 0x20) && /* a quick first test */
+            (at == 0 || !mention_is_word_at(text->words, at - 1)) &&
             mention_is_name_at(text->words, at, name))
             return true;
     return false;
@@ -49,45 +51,83 @@ bool mention_has_at(const struct mention_text *text, struct span name)
     return false;
 }
 
-/* The address that a mention refers to, or SPAN_NONE. */
-static struct span mention_address(const struct xml_node *reference)
-{
-    const struct span scheme = SPAN("xmpp:"), uri = xml_node_attr(reference, "uri");
-
-    return span_is(xml_node_attr(reference, "type"), "mention") && span_has_prefix(uri, scheme)
-               ? span_from(uri, scheme.size)
-               : SPAN_NONE;
-}
-
 bool mention_refers_to(const struct mention_text *text, struct span user, struct span nick)
 {
-    for (const struct xml_node *n =
-             xml_node_child(text->message, "reference", MENTION_NS_REFERENCE);
-         n; n = xml_node_next(n, "reference", MENTION_NS_REFERENCE)) {
-        const struct span address = mention_address(n);
+    for (size_t i = 0; i < text->address_count; i++) {
+        const struct span address = text->addresses[i];
         const size_t slash = span_index(address, '/');
-        if (address.size &&
-            (slash < address.size ? span_equal(span_from(address, slash + 1), nick)
-                                  : span_equal(address, user)))
+        if ((slash == user.size && strncasecmp(address.ptr, user.ptr, slash) == 0) ||
+            (slash < address.size && nick.size &&
+             span_equal(span_from(address, slash + 1), nick)))
             return true;
     }
     return false;
 }
 
+/* A body whose parts are being blanked. */
+struct mention_body {
+    struct span text;
+    char *words;
+    uint32_t *offsets; /* of each code point, and of the end; NULL until a range needs them */
+    size_t point_count;
+};
+
 /* Blanks the element's range, which counts code points of the body (XEP-0426). */
-static void mention_blank_range(const struct xml_node *n, const char *start, struct span body,
-                                char *words)
+static void mention_blank_range(const struct xml_node *n, const char *start,
+                                struct mention_body *body, struct arena *arena)
 {
-    uint64_t begin = 0, end = 0, count = 0;
+    uint64_t begin = 0, end = 0;
 
     if (decimal_u64(xml_node_attr(n, start), &begin) < 0 ||
         decimal_u64(xml_node_attr(n, "end"), &end) < 0)
         return;
-    for (size_t at = 0; at < body.size && count <= end; at++) {
-        count += (body.ptr[at] & 0xc0) != 0x80;
-        if (count > begin && count <= end)
-            words[at] = ' ';
+    if (!body->offsets) {
+        body->offsets = arena_zeroed(arena, (body->text.size + 1) * sizeof(*body->offsets));
+        for (uint32_t at = 0; at < body->text.size; at++)
+            if ((body->text.ptr[at] & 0xc0) != 0x80)
+                body->offsets[body->point_count++] = at;
+        body->offsets[body->point_count] = (uint32_t)body->text.size;
     }
+    end = MIN(end, (uint64_t)body->point_count);
+    if (begin < end)
+        memset(body->words + body->offsets[begin], ' ',
+               body->offsets[end] - body->offsets[begin]);
+}
+
+/* The address that a mention refers to, or SPAN_NONE. Not every client percent-encodes it
+ * (RFC 5122). */
+static struct span mention_address(const struct xml_node *reference, struct arena *arena)
+{
+    const struct span scheme = SPAN("xmpp:"), uri = xml_node_attr(reference, "uri");
+
+    if (!span_is(xml_node_attr(reference, "type"), "mention") || !span_has_prefix(uri, scheme))
+        return SPAN_NONE;
+    const struct span decoded = http_params_decode(span_from(uri, scheme.size), arena);
+    return span_is_none(decoded) ? span_from(uri, scheme.size) : decoded;
+}
+
+static void mention_read_references(struct mention_text *text, struct mention_body *body,
+                                    struct arena *arena)
+{
+    const struct xml_node *first =
+        xml_node_child(text->message, "reference", MENTION_NS_REFERENCE);
+    size_t count = 0;
+
+    for (const struct xml_node *n = first; n;
+         n = xml_node_next(n, "reference", MENTION_NS_REFERENCE))
+        count++;
+    struct span *addresses = arena_zeroed(arena, (count + 1) * sizeof(*addresses));
+    for (const struct xml_node *n = first; n;
+         n = xml_node_next(n, "reference", MENTION_NS_REFERENCE)) {
+        const struct span address = mention_address(n, arena);
+        if (address.size == 0)
+            continue;
+        if (text->address_count < MENTION_REFERENCES_MAX)
+            mention_blank_range(n, "begin", body, arena);
+        addresses[text->address_count++] = address;
+        text->has_occupant_reference |= span_index(address, '/') < address.size;
+    }
+    text->addresses = addresses;
 }
 
 static void mention_blank_links_and_quotes(struct span body, char *words)
@@ -114,21 +154,15 @@ struct mention_text mention_read(const struct xml_node *message, struct arena *a
         element ? span_first(xml_node_text(element, arena), MENTION_TEXT_MAX) : SPAN("");
     char *words = arena_text(arena, body);
     struct mention_text text = {.message = message, .words = span_of(words, body.size)};
+    struct mention_body blanked = {.text = body, .words = words};
 
     mention_blank_links_and_quotes(body, words);
     while (n && !span_is(xml_node_attr(n, "for"), MENTION_NS_REPLY))
         n = xml_node_next(n, "fallback", MENTION_NS_FALLBACK);
     if (n && xml_node_child(n, "body", MENTION_NS_FALLBACK))
-        mention_blank_range(xml_node_child(n, "body", MENTION_NS_FALLBACK), "start", body,
-                            words);
-    n = xml_node_child(message, "reference", MENTION_NS_REFERENCE);
-    for (size_t i = 0; n && i < MENTION_REFERENCES_MAX; i++) {
-        const struct span address = mention_address(n);
-        if (address.size)
-            mention_blank_range(n, "begin", body, words);
-        text.has_occupant_reference |= span_index(address, '/') < address.size;
-        n = xml_node_next(n, "reference", MENTION_NS_REFERENCE);
-    }
+        mention_blank_range(xml_node_child(n, "body", MENTION_NS_FALLBACK), "start", &blanked,
+                            arena);
+    mention_read_references(&text, &blanked, arena);
     text.reply_id = reply ? xml_node_attr(reply, "id") : SPAN_NONE;
     text.reply_to = reply ? xml_node_attr(reply, "to") : SPAN_NONE;
     text.has_at = span_index(text.words, '@') < text.words.size;

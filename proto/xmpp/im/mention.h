@@ -9,9 +9,9 @@ enum { MENTION_TEXT_MAX = 64 * 1024 }; /* bytes of a body that are searched */
 
 struct mention_text {
     const struct xml_node *message;
-    /* The body without links, quotations, and the spans that a reference gives to one person.
-     */
-    struct span words;
+    struct span words; /* the body without links, quotations and the spans of references */
+    const struct span *addresses; /* of the references */
+    size_t address_count;
     struct span reply_id, reply_to;
     bool has_at, has_all, has_here, has_occupant_reference;
 };
@@ -19,7 +19,7 @@ struct mention_text {
 /* message: the element that holds the stanza's children. */
 struct mention_text mention_read(const struct xml_node *message, struct arena *arena);
 
-/* Whether a reference names the user's bare JID, or an occupant with the nickname. */
+/* Whether a reference names the user's JID, or an occupant with the nickname. */
 bool mention_refers_to(const struct mention_text *text, struct span user, struct span nick);
 /* Whether the name is a word of the text. The case of ASCII letters is ignored. */
 bool mention_has_word(const struct mention_text *text, struct span name);

@@ -481,11 +481,12 @@ static void room_set_details(struct apply *a, struct room_change *ch)
     Store__RoomEvent event =
         room_event(ch, STORE__ROOM_EVENT__CAUSE__CAUSE_UNSPECIFIED, ch->command->reason);
 
-    if (ch->command->vcard)
+    if (ch->command->vcard) {
         apply_room_row_set_vcard(a, &ch->room, ch->command->vcard);
+        ch->room.row->config_index = a->index;
+    }
     if (ch->command->pin || ch->command->unpin)
         room_set_pins(a, ch->room.row, ch->command);
-    ch->room.row->config_index = a->index;
     event.config = ch->room.row->config;
     apply_occupant_notify(a, &ch->room, STORE__FEED_ROW__KIND__ROOM_CONFIGURED, &event);
 }

@@ -111,6 +111,24 @@ static void a_new_command_has_its_level(void **state)
     assert_int_equal(command_level(&command), 3);
 }
 
+static void pins_and_the_limit_on_mentions_need_level_5(void **state)
+{
+    (void)state;
+    Store__RoomConfig config = STORE__ROOM_CONFIG__INIT;
+    Store__RoomChange change = STORE__ROOM_CHANGE__INIT;
+    const Store__Command *command = STORE_COMMAND(ROOM_CHANGE, room_change, &change);
+    change.config = &config;
+    assert_true(command_level(command) < 5);
+    config.limits_mentions = true;
+    assert_int_equal(command_level(command), 5);
+    change.config = NULL;
+    change.pin = 1;
+    assert_int_equal(command_level(command), 5);
+    change.pin = 0;
+    change.unpin = 1;
+    assert_int_equal(command_level(command), 5);
+}
+
 static void a_nested_field_counts_only_when_set(void **state)
 {
     (void)state;
@@ -138,6 +156,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_field_has_a_level),
         cmocka_unit_test(a_new_command_has_its_level),
+        cmocka_unit_test(pins_and_the_limit_on_mentions_need_level_5),
         cmocka_unit_test(a_nested_field_counts_only_when_set),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

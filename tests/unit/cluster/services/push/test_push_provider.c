@@ -11,6 +11,7 @@ static void only_listed_hosts_are_permitted(void **state)
         const char *endpoint, *origin; /* origin NULL: refused */
     } rows[] = {
         {"https://fcm.googleapis.com/fcm/send/a:b", "https://fcm.googleapis.com"},
+        {"https://jmt17.google.com/fcm/send/a:b", "https://jmt17.google.com"},
         {"https://WEB.push.apple.com:443/a", "https://web.push.apple.com"},
         {"https://db5.notify.windows.com/w/?token=a%2b", "https://db5.notify.windows.com"},
         {"http://fcm.googleapis.com:443/a", NULL},

@@ -28,6 +28,8 @@ static void names_count_only_in_the_senders_own_words(void **state)
         {BODY("네 @김민수님", OTHER(2, 6)), "김민수", false, false},
         {BODY("네 @김민수 김민수", OTHER(2, 6)), "김민수", true, false},
         {BODY("@김민수", OTHER(9, 99999999999999999999)), "김민수", true, true},
+        {BODY("네 @김민수", OTHER(2, 99)), "김민수", false, false},
+        {BODY("네 @김민수", OTHER(6, 2)), "김민수", true, true},
         {BODY("frank: a\nyes", "<fallback xmlns='urn:xmpp:fallback:0' for='urn:xmpp:reply:0'>"
                                "<body start='0' end='9'/></fallback>"),
          "frank", false, false},

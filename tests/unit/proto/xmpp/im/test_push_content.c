@@ -38,6 +38,8 @@ static const struct content_case {
      false},
     {"reference to the user", MESSAGE(MENTION("xmpp:bob@im.test")), "message", "look", true},
     {"reference to the occupant", MESSAGE(MENTION("xmpp:r@c/Bobby")), "message", "look", true},
+    {"encoded reference", MESSAGE(MENTION("xmpp:r@c/B%6fbby")), "message", "look", true},
+    {"reference to a device", MESSAGE(MENTION("xmpp:Bob@im.test/pc")), "message", "look", true},
     {"reference to another", MESSAGE(MENTION("xmpp:rob@im.test")), "message", "look", false},
 };
 

@@ -83,9 +83,11 @@ static void comes_back_as_shown(void **state)
         .owners = {users, 1},
         .hidden_roles = 1U << MUC_VISITOR,
         .large_above = 300,
+        .limits_mentions = true,
     };
     assert_int_equal(muc_config_parse(muc_config_form(&a, &c), &a, &again), 0);
-    assert_int_equal(again.fields, (MUC_CONFIG_HAS_LARGE_ABOVE << 1) - 1);
+    assert_int_equal(again.fields, (MUC_CONFIG_HAS_LIMITS_MENTIONS << 1) - 1);
+    assert_true(again.limits_mentions);
     assert_true(again.hidden_roles == c.hidden_roles && again.large_above == 300);
     assert_true(span_is(again.name, "Heath") && span_is(again.description, "dark") &&
                 span_is(again.lang, "en") && span_is(again.password, "pw"));
