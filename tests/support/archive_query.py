@@ -11,9 +11,10 @@ WORDS, FROM = "{urn:xmpp:fulltext:0}fulltext", "{urn:presenced:mam:0}from"
 RSM = "http://jabber.org/protocol/rsm"
 
 
-def query(wire, to=None, fields=None, paging=""):
-    """to: a room. fields: values are XML. paging: the children of <set/>."""
-    number, messages, dates = uuid.uuid4().hex[:12], [], {}
+def query(wire, to=None, fields=None, paging="", extra=""):
+    """to: a room. fields: values are XML. paging: the children of <set/>. extra: more children
+    of <query/>."""
+    number, messages, dates, mentions = uuid.uuid4().hex[:12], [], {}, []
     form = "".join(
         f"<field var='{name}'><value>{value}</value></field>"
         for name, value in {"FORM_TYPE": "urn:xmpp:mam:2", **(fields or {})}.items()
@@ -22,7 +23,7 @@ def query(wire, to=None, fields=None, paging=""):
     wire.send(
         f"<iq type='set' id='{number}'{address}><query xmlns='urn:xmpp:mam:2' queryid='{number}'>"
         f"<x xmlns='jabber:x:data' type='submit'>{form}</x><set xmlns='{RSM}'>{paging}</set>"
-        "</query></iq>"
+        f"{extra}</query></iq>"
     )
 
     def is_reply(element):
@@ -32,6 +33,8 @@ def query(wire, to=None, fields=None, paging=""):
             stamp = result.find(".//{urn:xmpp:delay}delay").get("stamp")
             text = messages[-1].findtext(CLIENT + "body")
             dates[text] = datetime.fromisoformat(stamp).timestamp()
+            if result.find("{urn:presenced:mam:0}mention") is not None:
+                mentions.append(text)
         return element.get("id") == number
 
     reply = wire.until(is_reply)
@@ -39,6 +42,7 @@ def query(wire, to=None, fields=None, paging=""):
         reply=reply,
         messages=messages,
         dates=dates,  # seconds since 1970, by text
+        mentions=mentions,  # the texts that are marked as such
         is_complete=reply.find(MAM + "fin[@complete='true']") is not None,
         first=reply.findtext(f".//{{{RSM}}}first"),
         last=reply.findtext(f".//{{{RSM}}}last"),
