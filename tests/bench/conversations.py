@@ -1,11 +1,13 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
 """What the conversation list costs: its first page, before and after the archives grow tenfold;
-and a message whose marker sets a read position, beside one with two receipts."""
+and a message whose marker sets a read position, beside one with two receipts. Also the first page
+of a room's files, and @all in a large room."""
 
 import argparse
 import contextlib
 import os
+import resource
 import statistics
 import sys
 import time
@@ -14,16 +16,22 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 import inbox
 import occupant
+from archive_query import query
 from cases import expect
 from directory_search import cpu_us, insert
 from people import bare, chat, line, sync
+from push_providers import Providers
+from push_site import add_app, apns_options, enable
 from server import ROOT, Cluster, Server
-from wire import Wire, signed_in
+from wire import CLIENT, Wire, signed_in
 
-PAGE_GROWTH_MAX, MESSAGE_GROWTH_MAX = 1.2, 1.1
+PAGE_GROWTH_MAX, MESSAGE_GROWTH_MAX, MENTION_GROWTH_MAX = 1.2, 1.1, 2.0
+PARTS = ("list", "positions", "files", "mentions")
+FILES_PAGE, FILE_EVERY, FEW_FILES, ROOM_MESSAGES = 30, 20, 10, 20
 UNREAD, WINDOW, ROUNDS = 3, 50, 3
 BATCH_S = 5.5  # until the last read positions are committed
 RECEIPT = "<received xmlns='urn:xmpp:receipts' id='{}'/>"
+FILE = "<x xmlns='jabber:x:oob'><url>https://files.test/plan.pdf</url></x>"
 MARKER = "<displayed xmlns='urn:xmpp:chat-markers:0' id='{}'/>"
 
 
@@ -125,11 +133,96 @@ def messages(cluster: Cluster, count: int) -> float:
     return marked / without
 
 
+def first_files(node: Server, me: Wire, room: str, count: int) -> float:
+    """The median CPU time in ms for the newest files. A query that reaches the server's time
+    limit is continued, as a client does."""
+    cpu = []
+    for _ in range(3 * ROUNDS):
+        before, found, first, is_complete = cpu_us(node), 0, "", False
+        while found < FILES_PAGE and not is_complete:
+            paging = f"<max>{FILES_PAGE - found}</max><before>{first}</before>"
+            page = query(me, room, None, paging, "<files xmlns='urn:presenced:mam:0'/>")
+            found, first, is_complete = found + len(page.messages), page.first, page.is_complete
+        cpu.append((cpu_us(node) - before) / 1000)
+        expect(found == count, found, "files instead of", count)
+    return statistics.median(cpu)
+
+
+def files(node: Server, history: int) -> tuple[float, float]:
+    """In one room every 20th message is a file. The other has too few files to fill a page."""
+    node.add_users("me")
+    lift_limits(node)
+    many, few = rooms = occupant.new_room(), occupant.new_room()
+    for room in rooms:
+        node.ctl("room", "add", room, "me")
+    cost = []
+    for times, more in ((1, 1), (10, 9)):
+        me = signed_in(node, "me", has_presence=False)
+        for room in rooms:
+            occupant.entered(me, room, "Me", "<history maxstanzas='0'/>")
+        for number in range(more * history // FILE_EVERY):
+            for room in rooms:
+                is_file = room == many or (times == 1 and number < FEW_FILES)
+                occupant.say(me, room, "https://files.test/plan.pdf", FILE if is_file else "")
+            write(me, list(rooms), FILE_EVERY - 1, "groupchat")
+        me.leave()
+        node.stop()
+        me = signed_in(node.start(), "me", has_presence=False)
+        cpu = first_files(node, me, many, FILES_PAGE), first_files(node, me, few, FEW_FILES)
+        me.leave()
+        print(
+            f"# {times * history} messages: {cpu[0]:.1f} ms of CPU with many files, "
+            f"{cpu[1]:.1f} ms with {FEW_FILES}",
+            flush=True,
+        )
+        cost.append(cpu)
+    return cost[1][0] / cost[0][0], cost[1][1] / cost[0][1]
+
+
+def mentions(node: Server, count: int) -> float:
+    """Every occupant has registered for push, so the server decides for each whether it is
+    mentioned. They are connected, so that no notification is due during the measurement."""
+    names, room = [f"member{n}" for n in range(count)], occupant.new_room()
+    node.add_users(*names)
+    lift_limits(node)
+    node.ctl("setting", "set", "inbox.unreached_after", "10m")
+    providers = Providers(node.pki)
+    add_app(node, "ios", providers.apns_key_file(), *apns_options(node, providers))
+    node.ctl("push", "update", "--enabled", "true")
+    node.ctl("room", "add", room, names[0], "--large-above", 1, "--max-occupants", count)
+    wires = [signed_in(node, name, has_presence=False) for name in names]
+    for number, wire in enumerate(wires):
+        wire.enable()
+        expect(enable(wire, f"{number:064x}", app="ios") == "iq result")
+        occupant.entered(wire, room, names[number])
+
+    def deliver(text: str) -> None:
+        occupant.say(wires[0], room, text)
+        for wire in wires:
+            wire.until(lambda e: e.findtext(CLIENT + "body") == text)
+            wire.send(f"<a xmlns='urn:xmpp:sm:3' h='{wire.received}'/>")
+
+    deliver("Good morning")
+    cpu: dict[str, list[float]] = {"Well": [], "@all": []}
+    for start in list(cpu) * ROUNDS:
+        before = cpu_us(node)
+        for _ in range(ROOM_MESSAGES):
+            deliver(f"{start}, here is a message of an ordinary length, about a plan.")
+        cpu[start].append((cpu_us(node) - before) / ROOM_MESSAGES / 1000)
+    expect(not providers.attempts, "notifications were sent")
+    plain, to_all = (statistics.median(values) for values in cpu.values())
+    print(f"# ms of CPU in a room of {count}: {plain:.1f} for a message, {to_all:.1f} for @all")
+    return to_all / plain
+
+
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("parts", nargs="*", help=f"of {', '.join(PARTS)}; by default all")
     parser.add_argument("--chats", type=int, default=2000)
     parser.add_argument("--rooms", type=int, default=50)
     parser.add_argument("--messages", type=int, default=1500, help="in each round")
+    parser.add_argument("--history", type=int, default=5000, help="of a room, before it grows")
+    parser.add_argument("--occupants", type=int, default=1000)
     parser.add_argument("--build", type=Path, default=ROOT / "build/release")
     parser.add_argument("--list", action="store_true")
     options = parser.parse_args()
@@ -137,18 +230,34 @@ def main() -> int:
         print("conversations")
         return 0
     os.environ["PRESENCED_BUILD"] = str(options.build)
-    with contextlib.closing(Server()) as node:
-        page = pages(node.start(), options.chats, options.rooms)
-    with contextlib.closing(Cluster()) as cluster:
-        message = messages(cluster, options.messages)
-    checks = (
-        ("the first page with ten times the messages", page, PAGE_GROWTH_MAX),
-        ("a message with a read position", message, MESSAGE_GROWTH_MAX),
-    )
+    parts = [part for part in options.parts if part != "conversations"] or PARTS
+    if not set(parts) <= set(PARTS):
+        parser.error("unknown part")
+    _, files_max = resource.getrlimit(resource.RLIMIT_NOFILE)
+    resource.setrlimit(resource.RLIMIT_NOFILE, (files_max, files_max))
+    checks = []
+    if "list" in parts:
+        with contextlib.closing(Server()) as node:
+            ratio = pages(node.start(), options.chats, options.rooms)
+        checks.append(("the first page with ten times the messages", ratio, PAGE_GROWTH_MAX))
+    if "positions" in parts:
+        with contextlib.closing(Cluster()) as cluster:
+            ratio = messages(cluster, options.messages)
+        checks.append(("a message with a read position", ratio, MESSAGE_GROWTH_MAX))
+    if "files" in parts:
+        with contextlib.closing(Server()) as node:
+            ratios = files(node.start(), options.history)
+        for which, ratio in zip(("many", "few"), ratios, strict=True):
+            what = f"the first page of {which} files with ten times the history"
+            checks.append((what, ratio, PAGE_GROWTH_MAX))
+    if "mentions" in parts:
+        with contextlib.closing(Server()) as node:
+            ratio = mentions(node.start(), options.occupants)
+        checks.append(("a message with @all", ratio, MENTION_GROWTH_MAX))
     for number, (what, ratio, limit) in enumerate(checks, 1):
         verdict = "not ok" if ratio > limit else "ok"
         print(f"{verdict} {number} - {what} costs {ratio:.2f} times as much, at most {limit}")
-    print("1..2")
+    print(f"1..{len(checks)}")
     return int(any(ratio > limit for _, ratio, limit in checks))
 
 

@@ -27,7 +27,7 @@ from released import PREVIOUS
 from server import DOMAIN, PASSWORD, ROOT, Server
 from wire import Wire, signed_in
 
-RATIO_MAX = 1.25
+LOAD_RATIO_MAX, SEARCH_RATIO_MAX = 1.15, 1.25
 OCCUPANTS, WINDOW = 10, 50
 QUIET_S, QUIET_CPU_S = (1.0, 0.02)  # the page has settled when a second costs less than that
 BYTES = """["navigation", "resource"].flatMap((type) => performance.getEntriesByType(type))
@@ -169,14 +169,14 @@ def main() -> int:
         print(f"# {side}: {cpu:.2f} s of CPU, list after {seconds:.2f} s, {size / 1000:.0f} kB")
     print(f"# the first result of a search: {short:.0f} ms; {long:.0f} ms with the longer history")
     checks = [
-        (f"{what} beside {release}", medians["current"][index] / medians[release][index])
+        (f"{what} beside {release}", medians["current"][index] / medians[release][index], LOAD_RATIO_MAX)
         for what, index in (("CPU", 0), ("bytes", 2))
-    ] + [("a search with ten times the history", long / short)]
-    for number, (what, ratio) in enumerate(checks, 1):
-        verdict = "not ok" if ratio > RATIO_MAX else "ok"
-        print(f"{verdict} {number} - {what}: {ratio:.2f}, at most {RATIO_MAX}")
+    ] + [("a search with ten times the history", long / short, SEARCH_RATIO_MAX)]
+    for number, (what, ratio, limit) in enumerate(checks, 1):
+        verdict = "not ok" if ratio > limit else "ok"
+        print(f"{verdict} {number} - {what}: {ratio:.2f}, at most {limit}")
     print(f"1..{len(checks)}")
-    return int(any(ratio > RATIO_MAX for _, ratio in checks))
+    return int(any(ratio > limit for _, ratio, limit in checks))
 
 
 if __name__ == "__main__":

@@ -15,7 +15,7 @@ import uuid
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 from cases import case, expect, wait_for
-from desk import NOBODY, Desk
+from desk import Desk, give
 from server import DOMAIN, PASSWORD
 from slixperson import close as close_server
 from slixperson import friends, server
@@ -52,7 +52,7 @@ async def desk():
         await one.leave()
     the_desk = Desk(server())
     start_gajim(the_desk)
-    start_dino(the_desk)
+    the_desk.start_dino("bob", ALICE, DINO_OMEMO)
     wait_for("both online", lambda: {s.get("user") for s in json.loads(server().ctl(
         "session", "list", "-o", "json").stdout).get("sessions", [])} == {ALICE, BOB}, LIMIT_S)
     return the_desk
@@ -85,41 +85,9 @@ def start_gajim(place):
     place.run("alice", "gajim")
 
 
-def give(folder):
-    for path in [folder, *folder.rglob("*")]:
-        os.chown(path, NOBODY, NOBODY)
-
-
-def dino_store():
-    return sqlite3.connect(the_desk.home("bob") / ".local/share/dino/dino.db", timeout=LIMIT_S)
-
-
-def start_dino(place):
-    """Bob. Dino makes its own tables in a first life; an account is a row."""
-    first = place.run("bob", "dino-im")
-    path = place.home("bob") / ".local/share/dino/dino.db"
-
-    def tables():
-        with sqlite3.connect(path, timeout=LIMIT_S) as store:
-            return store.execute("SELECT 1 FROM sqlite_master WHERE name = '_meta'").fetchall()
-    wait_for("Dino's tables", lambda: path.exists() and tables(), LIMIT_S)
-    wait_for("Dino's window", lambda: place.windows("Dino"), LIMIT_S)
-    first.terminate()
-    first.wait(LIMIT_S)
-    with sqlite3.connect(path) as store:
-        store.execute("INSERT INTO account (bare_jid, resourcepart, password, alias, enabled) "
-                      "VALUES (?, 'dino', ?, 'Bob', 1)", (BOB, PASSWORD.format("bob")))
-        store.execute("INSERT INTO jid (bare_jid) VALUES (?)", [ALICE])
-        store.execute("INSERT INTO conversation (account_id, jid_id, active, last_active, type, "
-                      "encryption, read_up_to, notification, send_typing, send_marker) "
-                      "SELECT 1, id, 1, 1, 0, ?, -1, 0, 0, 0 FROM jid", [DINO_OMEMO])
-    give(place.home("bob"))
-    place.run("bob", "dino-im")
-
-
 def dino_has(text):
     """How Dino has kept a message: [(encryption,)]."""
-    with dino_store() as store:
+    with the_desk.dino_store("bob") as store:
         return store.execute("SELECT encryption FROM message WHERE body = ?", [text]).fetchall()
 
 

@@ -123,7 +123,7 @@ def search_finds_colleagues_with_their_state():
         n1.ctl("calendar", "remove", "m365", "--yes")
         page.see(chat.row(f"ivan@{DOMAIN}"), "are you there?")
         page.type("#finder", "nobody")
-        page.see("#sidebar", "Nothing was found")
+        page.see("#sidebar", "No person or room was found")
         page.type("#finder", "caro")
         page.see("#found .row", f"Carol {MARKUP}")
         page.see("#found .state", "Available")

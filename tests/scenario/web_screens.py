@@ -310,7 +310,7 @@ def korean_at_the_width_of_a_phone():
     s = site()
     with page_of() as page:
         page.resize(375, 667)
-        page.click("button[lang=ko]")
+        page.choose("#language", "ko")
         look(page, "phone-login", "h1", "로그인")
         chat.log_in(page, "e103", PASSWORD.format("e103"))
         look(page, "phone-list", "#conversations", "Project Falcon")
@@ -344,7 +344,7 @@ def korean_at_the_width_of_a_phone():
 
 
 def look_at_the_tools(page, language, room):
-    korean = json.loads((ROOT / "node/xmpp/web/chat/ko.json").read_text())
+    korean = json.loads((ROOT / "node/xmpp/web/chat/languages/ko.json").read_text())
 
     def text(english):
         return korean[english] if language == "ko" else english
@@ -411,7 +411,7 @@ def screens_of_statuses_mentions_and_forwarding():
             page.resize(*size)
             chat.allow_idle_detection(page, "prompt")
             if language == "ko":
-                page.click("button[lang=ko]")
+                page.choose("#language", "ko")
             chat.log_in(page, user, PASSWORD.format(user))
             look_at_the_tools(page, language, room)
 

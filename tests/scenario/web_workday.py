@@ -27,7 +27,7 @@ AN_HOUR_PASSES = "{ const { now } = Date; Date.now = () => now() + 3600e3; }; 0"
 # The edge of a block stands for a line feed.
 DISPLAYED = """[...document.querySelectorAll("article .text")].map(({ childNodes }) =>
   [...childNodes].map((one, at, all) => (at > 0 && [one, all[at - 1]].some(({ localName }) =>
-    ["pre", "blockquote"].includes(localName)) ? "\\n" : "") + one.textContent).join(""))"""
+    ["pre", "blockquote", "div"].includes(localName)) ? "\\n" : "") + one.textContent).join(""))"""
 PIECES = (*"*_~`> \t<&'\"\\$@()a한😀", "\na", "\n>", "\n```", "https://a.test/", "</body>", "&amp;")
 started = contextlib.ExitStack()
 
@@ -272,7 +272,7 @@ def one_search_covers_all_and_a_result_is_forwarded() -> None:
         chat.pick(page, "Topic B", "abel")
         page.type("dialog [name=comment]", "See this")
         chat.submit(page)
-        forwarded = f"See this\n> Forwarded from {abel}\n{texts[-1]}"
+        forwarded = f"See this\n> Forwarded from {abel}\n> {texts[-1]}"
         kinds = {wire.wait_message(forwarded, 60).get("type") for _ in range(2)}
         expect(kinds == {"chat", "groupchat"}, kinds)
 

@@ -9,10 +9,14 @@ const require = createRequire(`${process.argv[2]}/`);
 const executablePath = process.argv[3];
 const isFirefox = executablePath.includes("firefox");
 const { chromium, firefox } = require("playwright-core");
-const browser = await (isFirefox ? firefox.launch({ executablePath, channel: "moz-firefox" }) : chromium.launch({
+const options = process.argv.slice(4);
+const isSwitch = (option) => option.startsWith("--");
+const firefoxUserPrefs = Object.fromEntries(options.filter((one) => !isSwitch(one))
+  .map((one) => one.split(/=(.*)/)).map(([name, value]) => [name, JSON.parse(value)]));
+const browser = await (isFirefox ? firefox.launch({ executablePath, channel: "moz-firefox", firefoxUserPrefs }) : chromium.launch({
   executablePath,
   args: ["--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking",
-         "--disable-component-update", "--disable-sync", ...process.argv.slice(4)],
+         "--disable-component-update", "--disable-sync", ...options.filter(isSwitch)],
 }));
 const pages = [];
 // Failed connections, and the icon that Firefox seeks for a page without one.

@@ -28,14 +28,18 @@ def need_node():
 
 
 class Browser:
-    def __init__(self, place=(), options=()):
-        """place: begins the command line, as Network.inside() does. options: for Chromium."""
-        chromium = shutil.which("chromium-headless-shell") or shutil.which("chromium")
-        chromium = shutil.which(os.environ.get("PRESENCED_BROWSER") or chromium or "")
-        expect(chromium, "no Chromium: run ./deploy/packages test")
+    def __init__(self, place=(), options=(), program=None):
+        """place: begins the command line, as Network.inside() does.
+        options: Chromium's, which begin with "--", and Firefox's preferences as NAME=JSON.
+        program: "chromium" or "firefox-esr", whatever PRESENCED_BROWSER says."""
+        program = program or os.environ.get("PRESENCED_BROWSER") or "chromium"
+        path = shutil.which("chromium-headless-shell") if program == "chromium" else None
+        path = path or shutil.which(program)
+        packages = "test" if program == "chromium" else "desktop"
+        expect(path, f"no {program}: run ./deploy/packages {packages}")
         need_node()
         self.process = subprocess.Popen(
-            [*place, "node", ROOT / "tests/support/browser.mjs", tools(), chromium, *options],
+            [*place, "node", ROOT / "tests/support/browser.mjs", tools(), path, *options],
             text=True,
             stdin=subprocess.PIPE,
             stdout=subprocess.PIPE,

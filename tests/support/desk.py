@@ -4,6 +4,7 @@ mount namespace in which the DNS names the server and its authority is trusted: 
 stays as it is. For root alone."""
 import os
 import shutil
+import sqlite3
 import subprocess
 import tempfile
 import time
@@ -11,10 +12,11 @@ from pathlib import Path
 
 import cases
 from cases import Skip, expect
-from server import DOMAIN
+from server import DOMAIN, PASSWORD
 
 NOBODY = 65534
 PROGRAMS = ("Xvfb", "xdotool", "import", "dnsmasq", "dbus-daemon", "unshare")
+LIMIT_S = 60
 SIZE = (960, 600)
 # In the namespace: $1 folder with the files, $2 who to be, $3 another system or "", the command.
 INSIDE = """for file in resolv.conf ssl/certs/ca-certificates.crt; do
@@ -26,11 +28,17 @@ done
 exec ${3:+chroot "$3"} setpriv --reuid "$2" --regid "$2" --clear-groups "${@:4}" """
 
 
+def give(folder):
+    for path in [folder, *folder.rglob("*")]:
+        os.chown(path, NOBODY, NOBODY)
+
+
 class Desk:
-    def __init__(self, server=None, root=""):
+    def __init__(self, server=None, root="", place=()):
         """Without a server, it uses the machine's own DNS server and authorities.
-        root: the folder of another Debian system, which has the programs."""
-        self.root = root
+        root: the folder of another Debian system, which has the programs.
+        place: begins the programs' command lines, as Network.inside() does."""
+        self.root, self.place = root, place
         missing = [p for p in PROGRAMS if not shutil.which(p)]
         if missing or os.geteuid():
             raise Skip(f"as root, install {' '.join(missing) or 'nothing more'}: "
@@ -50,7 +58,8 @@ class Desk:
         trusted = Path("/etc/ssl/certs/ca-certificates.crt").read_text()
         (self.folder / "ca-certificates.crt").write_text(
             trusted + (server.pki / "ca.pem").read_text())
-        self.spawn("dnsmasq", "--keep-in-foreground", "--conf-file=/dev/null", "--no-resolv",
+        place = server.network.inside(server.address) if server.network else []
+        self.spawn(*place, "dnsmasq", "--keep-in-foreground", "--conf-file=/dev/null", "--no-resolv",
                    "--no-hosts", "--user=root", "--pid-file=", "--bind-interfaces",
                    f"--listen-address={server.address}", f"--address=/{DOMAIN}/{server.address}",
                    f"--srv-host=_xmpp-client._tcp.{DOMAIN},{DOMAIN},5222")
@@ -89,11 +98,37 @@ class Desk:
         """Starts a program as somebody at the desk."""
         home = self.home(name)
         return self.spawn(
-            "unshare", "--mount", "bash", "-c", INSIDE, "desk", self.folder, NOBODY, self.root,
-            *command, cwd=home, env={
+            *self.place, "unshare", "--mount", "bash", "-c", INSIDE, "desk", self.folder, NOBODY,
+            self.root, *command, cwd=home, env={
                 "PATH": os.environ["PATH"], "HOME": str(home), "XDG_RUNTIME_DIR": str(home),
                 "LANG": "C.UTF-8", "DISPLAY": self.screen, "GSK_RENDERER": "cairo",
                 "NO_AT_BRIDGE": "1", "DBUS_SESSION_BUS_ADDRESS": f"unix:path={home}/bus"})
+
+    def dino_store(self, name):
+        return sqlite3.connect(self.home(name) / ".local/share/dino/dino.db", timeout=LIMIT_S)
+
+    def start_dino(self, name, contact, encryption=0):
+        """With one open chat. Dino makes its tables at its first start; an account is a row."""
+        first = self.run(name, "dino-im")
+        path = self.home(name) / ".local/share/dino/dino.db"
+
+        def tables():
+            with self.dino_store(name) as store:
+                return store.execute("SELECT 1 FROM sqlite_master WHERE name = '_meta'").fetchall()
+        cases.wait_for("Dino's tables", lambda: path.exists() and tables(), LIMIT_S)
+        cases.wait_for("Dino's window", lambda: self.windows("Dino"), LIMIT_S)
+        first.terminate()
+        first.wait(LIMIT_S)
+        with self.dino_store(name) as store:
+            store.execute("INSERT INTO account (bare_jid, resourcepart, password, alias, enabled) "
+                          "VALUES (?, 'dino', ?, ?, 1)",
+                          (f"{name}@{DOMAIN}", PASSWORD.format(name), name.title()))
+            store.execute("INSERT INTO jid (bare_jid) VALUES (?)", [contact])
+            store.execute("INSERT INTO conversation (account_id, jid_id, active, last_active, type, "
+                          "encryption, read_up_to, notification, send_typing, send_marker) "
+                          "SELECT 1, id, 1, 1, 0, ?, -1, 0, 0, 0 FROM jid", [encryption])
+        give(self.home(name) / ".local")
+        self.run(name, "dino-im")
 
     def xdotool(self, *words):
         return subprocess.run(["xdotool", *map(str, words)], text=True, capture_output=True,
@@ -111,6 +146,12 @@ class Desk:
 
     def click(self, x, y):
         self.xdotool("mousemove", x, y, "click", 1)
+
+    def colour_at(self, x, y):
+        """Red, green and blue."""
+        return list(subprocess.check_output(
+            ["import", "-silent", "-window", "root", "-crop", f"1x1+{x}+{y}", "-depth", "8", "rgb:-"],
+            env={**os.environ, "DISPLAY": self.screen}))
 
     def picture(self, path):
         subprocess.run(["import", "-window", "root", "+dither", "-colors", "64", f"PNG8:{path}"],

@@ -56,10 +56,10 @@ RECORD_NOTIFICATIONS = """{
 ON_SCREEN = """[...document.querySelectorAll("article")].filter((one) => {
   const [own, frame] = [one, one.closest("#messages")].map((box) => box.getBoundingClientRect());
   return own.bottom > frame.top && Math.round(own.bottom) <= frame.bottom;
-}).map((one) => one.querySelector(".text, .notice").textContent)"""
+}).map((one) => one.querySelector(".text, .notice, .file strong").textContent)"""
 TO_END = "void document.querySelector('#messages')?.scrollTo(0, 1e6)"
 MORE = '.heading [aria-label="More"]'
-TOO_WIDE = """[...document.querySelectorAll("#page *")].filter((one) => !one.closest(".drafts") &&
+TOO_WIDE = """[...document.querySelectorAll("#page *")].filter((one) => !one.closest(".drafts, .table") &&
   one.getBoundingClientRect().right > innerWidth + 1 && getComputedStyle(one).display !== "inline")
   .map((one) => one.outerHTML.slice(0, 100))"""
 STORES = """(async () => ({

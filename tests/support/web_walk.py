@@ -21,6 +21,7 @@ from wire import CLIENT, show, signed_in
 
 USER, CONTACT, COLLEAGUE = "wanda", "ben", "cara"
 ME = f"{USER}@{DOMAIN}"
+MENTION = f"<reference xmlns='urn:xmpp:reference:0' type='mention' uri='xmpp:{ME}'/>"
 DELETED = "This message was deleted."
 LIMIT_S = 60
 INBOX = "{urn:xmpp:inbox:1}"
@@ -37,18 +38,29 @@ SCREEN = """({
   status: document.querySelector("#me .state")?.textContent,
   isWhole: document.querySelector(".beginning") !== null,
   messages: [...document.querySelectorAll("article")].map((one) =>
-    one.querySelector(".text, .notice").textContent + (one.querySelector(".edited") ? "*" : "") +
+    one.querySelector(".text, .notice, .file strong").textContent +
+    (one.querySelector(".edited") ? "*" : "") +
     (one.querySelector(".reactions") ? "+" : "") + (one.querySelector(".delivery") ? "?" : "")),
   counts: Object.fromEntries([...document.querySelectorAll(".is-unread")].map((row) =>
     [row.dataset.jid, [Number(row.querySelector(".unread").ariaLabel.replace(/\\D/g, "")),
                        Number(row.querySelector(".mentions")?.dataset.count ?? 0)]])),
 })"""
+# The next upload waits until release() is called.
+HOLD_UPLOAD = """{
+  const { send } = XMLHttpRequest.prototype;
+  window.release = undefined;
+  XMLHttpRequest.prototype.send = function (body) {
+    XMLHttpRequest.prototype.send = send;
+    window.release = () => this.readyState === this.OPENED && send.call(this, body);
+  };
+}; 0"""
 # Each round takes these steps in a random order.
 ROUND = (
     ["receive"] * 5
     + ["open", "sleep", "wake", "write", "change"] * 2
     + ["phone_write", "phone_read", "edit", "retract", "reload", "log_out", "kill"]
     + ["set_status", "phone_status", "idle", "close_tab", "lose_quorum", "backlog"]
+    + ["draft", "draft", "upload", "mention_by_edit", "reload_unsent"]
 )
 
 
@@ -62,6 +74,7 @@ class Message:
     is_read: bool = False
     is_edited: bool = False
     has_reaction: bool = False
+    is_file: bool = False
 
     def shown(self) -> str:
         marks = "*" * self.is_edited + "+" * self.has_reaction
@@ -215,8 +228,9 @@ class Walk:
     def post(self, jid, author):
         text = f"text {next(self.numbers)}"
         is_mention = jid == self.room and author != USER and self.random.random() < 0.4
-        mention = f"<reference xmlns='urn:xmpp:reference:0' type='mention' uri='xmpp:{ME}'/>"
-        ids = self.send(jid, author, f"<body>{text}</body>{mention * is_mention}")
+        how = self.random.choice(("reference", "@all", f"@{USER}")) if is_mention else ""
+        text += f" {how}" * how.startswith("@")
+        ids = self.send(jid, author, f"<body>{text}</body>{MENTION * (how == 'reference')}")
         self.model[jid].append(Message(author, text, *ids, is_mention, is_read=author == USER))
 
     def written(self, jid, text):
@@ -228,7 +242,7 @@ class Walk:
         some = [
             one
             for one in self.model[jid][-5:]
-            if (one.author == USER) == is_own and one.text != DELETED
+            if (one.author == USER) == is_own and one.text != DELETED and not one.is_file
         ]
         return self.random.choice(some) if some else None
 
@@ -268,7 +282,8 @@ class Walk:
         kind = self.random.choice(("correct", "retract", "react"))
         if kind == "correct":
             message.text, message.is_edited = f"corrected {next(self.numbers)}", True
-            payload = f"<body>{message.text}</body>"
+            message.is_mention = message.is_mention and self.random.random() < 0.5
+            payload = f"<body>{message.text}</body>{MENTION * message.is_mention}"
             payload += f"<replace xmlns='urn:xmpp:message-correct:0' id='{message.id}'/>"
         elif kind == "retract":
             message.text = DELETED
@@ -280,6 +295,80 @@ class Walk:
             payload = f"<reactions xmlns='urn:xmpp:reactions:0' id='{target}'>"
             payload += "<reaction>👍</reaction></reactions>"
         self.send(jid, message.author, payload)
+
+    def mention_by_edit(self):
+        """It counts as an unread mention, even if the message was read."""
+        text = f"text {next(self.numbers)}"
+        message = Message(CONTACT, text, *self.send(self.room, CONTACT, f"<body>{text}</body>"))
+        self.model[self.room].append(message)
+        if self.random.random() < 0.5:
+            self.post(self.room, USER)
+        self.check()
+        message.text += f" for @{USER}"
+        message.is_edited, message.is_mention, message.is_read = True, True, False
+        replace = f"<replace xmlns='urn:xmpp:message-correct:0' id='{message.id}'/>"
+        self.send(self.room, CONTACT, f"<body>{message.text}</body>{replace}")
+        self.check()
+        self.post(self.room, USER)
+
+    def draft(self):
+        """A message, a reply or an edit outlasts a look elsewhere, a reload and a failover."""
+        tab, message = self.own_message()
+        jid, text = tab.open, f"drafted {next(self.numbers)}"
+        kind = self.random.choice(("", "Reply", "Edit"))
+        if kind:
+            chat.act_on(tab.page, message.text, kind)
+            tab.page.see(".context", "")
+        tab.page.type("#composer", text)
+        for disturbance in self.random.sample(("look", "reload", "kill"), 2):
+            if disturbance == "look":
+                self.open(tab, self.random.choice([one for one in self.model if one != jid]))
+                self.check()
+                self.open(tab, jid)
+            elif disturbance == "reload":
+                tab.page.reload()
+            else:
+                self.kill_serving()
+                self.cluster.leader()
+            tab.page.see(f"{chat.READY} {chat.CURRENT}", "")
+        tab.page.click(chat.button("Send"))
+
+        def is_sent(one):
+            is_reply, is_edit = (one.find(f"{{*}}{n}") is not None for n in ("reply", "replace"))
+            has_text = one.findtext(CLIENT + "body", "").endswith(text)
+            return has_text and (is_reply or kind != "Reply") and is_edit == (kind == "Edit")
+
+        ids = self.stored(self.phone, is_sent)
+        if kind == "Edit":
+            message.text, message.is_edited = text, True
+        else:
+            self.model[jid].append(Message(USER, text, *ids))
+
+    def upload(self):
+        """A node fails between the slot and the transfer."""
+        tab = self.busy_tab()
+        path = self.home.folder / f"file-{next(self.numbers)}.txt"
+        path.write_text(path.name * 1000)
+        tab.page.evaluate(HOLD_UPLOAD)
+        chat.send_file(tab.page, path)
+        wait_for("the slot", lambda: tab.page.evaluate("release !== undefined"), LIMIT_S)
+        self.kill_serving()
+        tab.page.evaluate("release()")
+        ids = self.stored(self.phone, lambda one: path.name in one.findtext(CLIENT + "body", ""))
+        self.model[tab.open].append(Message(USER, path.name, *ids, is_file=True))
+        self.cluster.leader()
+        expect(chat.download(tab.page, path.name) == path.read_text(), "the file differs")
+
+    def reload_unsent(self):
+        tab = self.busy_tab()
+        tab.page.evaluate(chat.SLEEP)
+        tab.page.see("#app[data-ready=false]", "")
+        text = f"typed {next(self.numbers)}"
+        chat.say(tab.page, text)
+        tab.page.see("article:has(.delivery.waiting)", text)
+        tab.page.reload()
+        self.written(tab.open, text)
+        tab.page.see(chat.READY, "")
 
     def phone_write(self):
         self.post(self.any_conversation(), USER)
@@ -375,6 +464,9 @@ class Walk:
         """It ends both tabs, and the next login serves both."""
         self.wake_all()
         first, second = self.random.sample(self.tabs, 2)
+        for tab in self.tabs:
+            if tab.open:
+                tab.page.type("#composer", "a draft, which ends with the login")
         chat.log_out(first.page)
         second.page.see("#address", "")
         for tab in self.tabs:
@@ -385,15 +477,18 @@ class Walk:
         second.page.reload()
         second.page.see(chat.READY, "")
 
-    def kill(self):
-        """A node that serves a tab, while the user writes."""
-        tab = self.busy_tab()
+    def kill_serving(self):
         self.start_nodes()
         for one in self.tabs:
             one.is_orphan = one.is_asleep
         serving = {session["node"] for session in self.web_sessions()}
         others = [node for node in self.cluster.nodes if node is not self.home]
         max(others, key=lambda node: node.name in serving).kill()
+
+    def kill(self):
+        """A node that serves a tab, while the user writes."""
+        tab = self.busy_tab()
+        self.kill_serving()
         self.write(tab)
         self.cluster.leader()
 

@@ -176,7 +176,7 @@ export function broadcast(): void {
   watched.forEach(subscribe);
 }
 
-/** A subscription reveals the user's own presence, so only colleagues get one. The newest on the screen come first. */
+/** A subscription reveals the user's own presence, so lists in which anybody can appear unasked make none. The newest on the screen come first. */
 export const updateSubscriptions = batched(150, () => {
   const wanted = new Set(
     [...preferences.awaited, ...[...shown.keys()].reverse()]

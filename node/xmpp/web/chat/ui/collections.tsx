@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The lists of pinned messages, saved messages and a conversation's files.
-import { Bookmark, Pin, PinOff, X } from "lucide-preact";
+import { Bookmark, BookmarkX, Pin, PinOff } from "lucide-preact";
 import type { ComponentChildren } from "preact";
 import { useMemo, useState } from "preact/hooks";
 import { t } from "../i18n";
@@ -81,7 +81,7 @@ function Row({ entry, verb, remove, opening, conversation }: ListProps & { entry
       ) : (
         <p class="notice">{problem || t("This message is no longer available.")}</p>
       )}
-      <IconButton icon={X} label={verb} onClick={() => report(remove(entry))} />
+      <IconButton icon={conversation ? PinOff : BookmarkX} label={verb} onClick={() => report(remove(entry))} />
     </li>
   );
 }

@@ -141,7 +141,7 @@ function Notifications() {
   const setKeywords = (text: string) =>
     setPreferences({
       keywords: text
-        .split(",")
+        .split(/[,，、]/)
         .map((word) => word.trim())
         .filter(Boolean)
         .slice(0, KEYWORDS_MAX),

@@ -167,7 +167,10 @@ function Row({ conversation, isTabStop }: { conversation: Conversation; isTabSto
       summary: { unread, mentions, time },
     },
   } = conversation;
-  const state = useWatchedState(conversation.kind === "chat" ? jid : undefined);
+  // Watching reveals the user's own presence, so a first message that was never opened is not enough.
+  const { kind, counter } = conversation;
+  const isKnown = isFavourite || counter.hasPosition || unread === 0;
+  const state = useWatchedState(kind === "chat" && isKnown ? jid : undefined) ?? stateOf(jid);
   const menu = (event: MouseEvent) => {
     event.preventDefault();
     showMenu(event.currentTarget as HTMLElement, title, conversationMenu(conversation));

@@ -258,6 +258,8 @@ table("styling", [
   ["blocks", "> a\n> b\nc\n```js\n*d*\n```", "quote(> a\n> b)cpre(```js\n*d*\n```)"],
   ["a link ends before punctuation", "(see https://a.test/x_y_z).", "(see link(https://a.test/x_y_z))."],
   ["but keeps its own bracket", "https://a.test/C_(x)", "link(https://a.test/C_(x))"],
+  ["a list", "- *a*\n2. b\n-c", "item(- bold(*a*))item(2. b)-c"],
+  ["a link in a span", "*https://a.test/x* `https://b.test`", "bold(*link(https://a.test/x)*) code(`https://b.test`)"],
   ["only web links", "javascript:alert(1) <b>", "javascript:alert(1) <b>"],
   ["a mention", "hi @A. (x)!", "hi mention(@A. (x))!"],
 ], (body) => markup(blocksOf(body, [{ jid: "a", text: "@A. (x)" }, { jid: "b", text: "" }])));

@@ -1,0 +1,93 @@
+// SPDX-License-Identifier: Apache-2.0
+// The web client's links, formatting, tables, mentions, quiet hours and plurals. tests/scenario/web_model.py runs it.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { translate } from "../../../../../node/xmpp/web/chat/model/catalog";
+import { applyStyle, continueList, typedEmoji } from "../../../../../node/xmpp/web/chat/model/editing";
+import { findLinks } from "../../../../../node/xmpp/web/chat/model/links_in_text";
+import { findMentions, hasGroupMention } from "../../../../../node/xmpp/web/chat/model/mentions";
+import { isQuiet } from "../../../../../node/xmpp/web/chat/model/quiet";
+import { readTable, writeTable } from "../../../../../node/xmpp/web/chat/model/table";
+
+test("a link ends where the sentence goes on", () => {
+  for (const [text, ...urls] of [
+    ["https://demo.example을 보세요", "https://demo.example"],
+    ["https://demo.example/plan에서 확인", "https://demo.example/plan"],
+    ["https://a.test/를 여세요", "https://a.test/"],
+    ["주소는https://a.test/x입니다.", "https://a.test/x"],
+    ["https://a.test/planを見て、https://b.test。", "https://a.test/plan", "https://b.test"],
+    ["请看https://a.test/x，然后（https://b.test/y）", "https://a.test/x", "https://b.test/y"],
+    ["https://ko.example/wiki/서울 https://a.test/Q4예산.pdf", "https://ko.example/wiki/서울", "https://a.test/Q4예산.pdf"],
+    ["(see https://a.test/Plan_(2027))", "https://a.test/Plan_(2027)"],
+    ["http://wiki/a?b=c#d, http://10.0.0.1:8080/", "http://wiki/a?b=c#d", "http://10.0.0.1:8080/"],
+    ["www.example.com/a. 담당은ben@example.com입니다", "https://www.example.com/a", "mailto:ben@example.com"],
+    ["xmpp:team@conference.a.test?join.", "xmpp:team@conference.a.test?join"],
+    ["@ben see notes.md, setup.py and //host/share"],
+    ["javascript://a.test/%0Aalert(1) data://a.test"],
+  ]) {
+    const links = findLinks(text);
+    assert.deepEqual(links.map(({ url }) => url), urls, text);
+    for (const link of links) assert.ok(text.startsWith(link.text, link.index), text);
+  }
+});
+
+/** "[" and "]" mark the selection, and "|" the caret. */
+function edited(marked, makeEdit) {
+  const start = marked.search(/[[|]/);
+  const value = marked.replace(/[[\]|]/g, "");
+  const edit = makeEdit(value, start, Math.max(start, marked.indexOf("]") - 1));
+  if (!edit) return undefined;
+  const { text, caret } = edit;
+  const shown = caret === undefined ? `[${text}]` : `${text.slice(0, caret)}|${text.slice(caret)}`;
+  return value.slice(0, edit.start) + shown + value.slice(edit.end);
+}
+
+test("the formatting buttons", () => {
+  for (const [before, style, after] of [
+    ["a [b ]c", "*", "a [*b* ]c"],
+    ["a [*b*] c", "*", "a [b] c"],
+    ["a|", "_", "a _|_"],
+    ["[a\nb]", "~", "[~a~\n~b~]"],
+    ["see [a\nb]", "`", "see \n```\na\nb\n```\n|"],
+    ["x\na[a\nb]b\ny", "1. ", "x\n[1. aa\n2. bb]\ny"],
+    ["[1. a\n2. b]", "- ", "[- a\n- b]"],
+    ["> a|", "> ", "a|"],
+    ["|", "- ", "- |"],
+  ])
+    assert.equal(edited(before, (...place) => applyStyle(...place, style)), after, before);
+  assert.deepEqual(["9. a|", "- a\n- |", "a|"].map((one) => edited(one, continueList)), ["9. a\n10. |", "- a\n|", undefined]);
+  assert.deepEqual(["a :smi", ":tada:", "at 10:30", ":)", "a:bc"].map((one) => typedEmoji(one, one.length)), ["smi", "tada:", undefined, undefined, undefined]);
+});
+
+test("a pasted table keeps its columns", () => {
+  const table = writeTable('Name\tQty\r\n김민준\t\r\n"two\nlines"\t5"\r\n');
+  assert.equal(table, '```\nName      | Qty\n----------|----\n김민준    |\ntwo lines | 5"\n```');
+  assert.deepEqual(readTable(table), [["Name", "Qty"], ["김민준", ""], ["two lines", '5"']]);
+  assert.equal(readTable(writeTable("a|b\tc\nd\te")), undefined);
+  for (const text of ["a\tb", "a\nb", "\tindented\n\tcode", "if a:\n\tb"]) assert.equal(writeTable(text), undefined, text);
+});
+
+test("namesakes are told apart by the order of their choice", () => {
+  const people = [{ jid: "a", name: "김민수" }, { jid: "b", name: "김민수" }];
+  const meant = (body, ...chosen) => findMentions(body, people, chosen.map((at) => people[at])).map(({ jid }) => jid).join("");
+  assert.deepEqual([meant("@김민수 @김민수", 1, 0), meant("@김민수", 0, 1), meant("@김민수")], ["ba", "b", ""]);
+});
+
+test("group mentions", () => {
+  const counts = (body) => hasGroupMention(body, ["all", "c++"]);
+  assert.deepEqual(["@ALL.", "hi @all님", "> a\n@c++"].filter((one) => !counts(one)), []);
+  assert.deepEqual(["@allan", "@all-hands", "x@all", "> @all", "https://a.test/@all"].filter(counts), []);
+});
+
+test("quiet hours", () => {
+  const hours = { from: 19 * 60, to: 8 * 60, days: "06", zone: "Asia/Seoul" };
+  const at = (time, changes) => isQuiet({ ...hours, ...changes }, Date.parse(`2027-01-${time}+09:00`));
+  assert.deepEqual(["04T00:00", "04T07:59", "04T08:00", "04T18:59", "04T19:00", "09T12:00"].map((one) => at(one)), [true, true, false, false, true, true]);
+  assert.deepEqual([at("04T12:30", { from: 720, to: 780 }), at("04T23:00", { to: 19 * 60 })], [true, false]);
+});
+
+test("plurals, and a missing text", () => {
+  const catalog = { "{0}: {1} days": { one: "{0} : {1} jour", other: "{0} : {1} jours" } };
+  assert.deepEqual([0, 2].map((count) => translate(catalog, "fr", "{0}: {1} days", ["$&", count])), ["$& : 0 jour", "$& : 2 jours"]);
+  assert.equal(translate(catalog, "fr", "Hello {0}", ["{1}"]), "Hello {1}");
+});
