@@ -169,7 +169,11 @@ def main() -> int:
         print(f"# {side}: {cpu:.2f} s of CPU, list after {seconds:.2f} s, {size / 1000:.0f} kB")
     print(f"# the first result of a search: {short:.0f} ms; {long:.0f} ms with the longer history")
     checks = [
-        (f"{what} beside {release}", medians["current"][index] / medians[release][index], LOAD_RATIO_MAX)
+        (
+            f"{what} beside {release}",
+            medians["current"][index] / medians[release][index],
+            LOAD_RATIO_MAX,
+        )
         for what, index in (("CPU", 0), ("bytes", 2))
     ] + [("a search with ten times the history", long / short, SEARCH_RATIO_MAX)]
     for number, (what, ratio, limit) in enumerate(checks, 1):

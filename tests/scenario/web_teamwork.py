@@ -78,7 +78,9 @@ def room_with(owner: Wire, name: str, *members: str, private: int = 0) -> str:
 
 def post(wire: Wire, room: str, text: str, extra: str = "") -> str:
     """Returns its stanza ID. Its own ID is its text."""
-    wire.send(f"<message to='{room}' type='groupchat' id='{text}'><body>{text}</body>{extra}</message>")
+    wire.send(
+        f"<message to='{room}' type='groupchat' id='{text}'><body>{text}</body>{extra}</message>"
+    )
     return str(wire.wait_message(text, 60).find("{urn:xmpp:sid:0}stanza-id").get("id"))
 
 
@@ -353,7 +355,10 @@ def look_at_the_screens(page: Any, language: str, room: str) -> None:
     page.write("@")
     examine("writing", "#mentions")
     page.type("#composer", "")
-    for item, name, selector in (("Pinned messages", "pins", ".collection .row"), ("Files", "files", "#file-list .file")):
+    for item, name, selector in (
+        ("Pinned messages", "pins", ".collection .row"),
+        ("Files", "files", "#file-list .file"),
+    ):
         choose(more, item)
         examine(name, selector)
         page.click("#panel .heading button")
@@ -382,7 +387,11 @@ def screens_in_english_korean_and_german() -> None:
         for item in ("Pin", "Save for later"):
             act(page, "We move on Saturday at 22:00.", item)
         page.click(f"button{chat.button('Formatting')}")
-        page.type("#composer", "Open points:\n- *DNS* for the branch offices, which still point at the old cluster\n- Help desk")
+        page.type(
+            "#composer",
+            "Open points:\n- *DNS* for the branch offices, which still point at the old cluster\n"
+            "- Help desk",
+        )
         page.evaluate(PASTE.format(json.dumps(TABLE)))
         chat.send_file(page, path)
         page.see("article .file", path.name)

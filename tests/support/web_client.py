@@ -59,7 +59,8 @@ ON_SCREEN = """[...document.querySelectorAll("article")].filter((one) => {
 }).map((one) => one.querySelector(".text, .notice, .file strong").textContent)"""
 TO_END = "void document.querySelector('#messages')?.scrollTo(0, 1e6)"
 MORE = '.heading [aria-label="More"]'
-TOO_WIDE = """[...document.querySelectorAll("#page *")].filter((one) => !one.closest(".drafts, .table") &&
+TOO_WIDE = """[...document.querySelectorAll("#page *")].filter((one) =>
+  !one.closest(".drafts, .table") &&
   one.getBoundingClientRect().right > innerWidth + 1 && getComputedStyle(one).display !== "inline")
   .map((one) => one.outerHTML.slice(0, 100))"""
 STORES = """(async () => ({

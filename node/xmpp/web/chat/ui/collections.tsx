@@ -81,7 +81,11 @@ function Row({ entry, verb, remove, opening, conversation }: ListProps & { entry
       ) : (
         <p class="notice">{problem || t("This message is no longer available.")}</p>
       )}
-      <IconButton icon={conversation ? PinOff : BookmarkX} label={verb} onClick={() => report(remove(entry))} />
+      <IconButton
+        icon={conversation ? PinOff : BookmarkX}
+        label={verb}
+        onClick={() => report(remove(entry))}
+      />
     </li>
   );
 }
