@@ -235,7 +235,6 @@ static void muc_open_unconfigured(const struct xmpp_iq *in)
     const struct span room = address_bare(&in->to);
     READ_OWNED Store__RoomRow *own = NULL;
     Store__RoomChange change = STORE__ROOM_CHANGE__INIT;
-    Store__Command command = STORE__COMMAND__INIT;
 
     if (!im_worker_settings(in->worker)->opens_unconfigured_rooms)
         return;
@@ -248,9 +247,7 @@ static void muc_open_unconfigured(const struct xmpp_iq *in)
     change.room = muc_iq_text(in->arena, room);
     change.config = &config;
     change.config_index = row->config_index; /* the owner's own form wins */
-    command.body_case = STORE__COMMAND__BODY_ROOM_CHANGE;
-    command.room_change = &change;
-    im_commit(in->worker, &command, NULL, NULL);
+    im_commit(in->worker, STORE_COMMAND(ROOM_CHANGE, room_change, &change), NULL, NULL);
 }
 
 static void muc_to_room(struct xmpp_iq *in)

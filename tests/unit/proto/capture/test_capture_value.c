@@ -2,8 +2,10 @@
 #include "tests/support/unit.h"
 
 #include "base/util/cleanup.h"
+#include "proto/capture/capture_http.h"
 #include "proto/capture/capture_sip.h"
 #include "proto/capture/capture_value.h"
+#include "proto/capture/capture_xml.h"
 
 static bool is_user(struct span name, const void *arg)
 {
@@ -122,6 +124,44 @@ static void a_sip_message_keeps_its_structure(void **state)
     assert_true(span_is(capture_sip_client(message, true), "alice@im.test"));
 }
 
+static void a_stanza_keeps_its_structure(void **state)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    Admin__CaptureRecord record = ADMIN__CAPTURE_RECORD__INIT;
+    const struct span stanza =
+        SPAN("<message to='alice@im.test' type='chat'><body>secret</body>"
+             "<y xmlns='urn:example:y' type='secret'/></message>");
+    (void)state;
+
+    capture_xml_stanza(&rules, capture_xml_parse_output(stanza, &arena), &arena, &record);
+    assert_shape(record.text, "<message to='name-#@domain-#.example' type='chat'><body>x</body>"
+                              "<y xmlns='urn:example:y' type='x'/></message>");
+}
+
+static void an_http_request_keeps_its_structure(void **state)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    Admin__CaptureRecord record = ADMIN__CAPTURE_RECORD__INIT;
+    struct http_msg_field fields[] = {{SPAN("authorization"), SPAN("Bearer secret")},
+                                      {SPAN("content-type"), SPAN("application/json")}};
+    const struct http_msg request = {.method = SPAN("GET"),
+                                     .path = SPAN("/cucm-uds/user/alice"),
+                                     .query = SPAN("code=secret"),
+                                     .fields = fields,
+                                     .field_count = 1};
+    const struct capture_http exchange = {.request = &request,
+                                          .status = 200,
+                                          .fields = fields + 1,
+                                          .field_count = 1,
+                                          .body = SPAN("{\"access_token\":\"secret\"}")};
+    (void)state;
+
+    capture_http_record(&rules, &exchange, &arena, &record);
+    assert_shape(record.text, "GET /cucm-uds/user/name-#?code=x\nauthorization: Bearer x\n\n");
+    assert_shape(record.reply,
+                 "200\ncontent-type: application/json\n\n{\"access_token\":\"x\"}");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -129,6 +169,8 @@ int main(void)
         cmocka_unit_test(a_path_keeps_its_fixed_segments),
         cmocka_unit_test(a_name_has_one_replacement_for_each_key),
         cmocka_unit_test(a_sip_message_keeps_its_structure),
+        cmocka_unit_test(a_stanza_keeps_its_structure),
+        cmocka_unit_test(an_http_request_keeps_its_structure),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
