@@ -23,6 +23,7 @@
 #include "proto/xmpp/muc/muc_message.h"
 #include "proto/xmpp/muc/muc_presence.h"
 #include "replication/apply/refusal.h"
+#include "replication/raft/command.h"
 #include "replication/raft/level.h"
 #include "replication/read/read_node.h"
 
