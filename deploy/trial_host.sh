@@ -49,7 +49,11 @@ tls: {cert: "$1/node.crt", key: "$1/node.key", hsts: 0s}
 listeners:
   admin: {public: true}
   link: {address: 127.0.0.1}
+  xmpps: {enabled: false}
   sip: {enabled: false}
+  sips: {enabled: false}
+  sip_wss: {enabled: false}
+  pws: {enabled: false}
 YAML
 }
 

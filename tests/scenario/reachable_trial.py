@@ -58,6 +58,15 @@ def try_login(trial, printed):
     return passwords
 
 
+def expect_named_ports(trial, printed):
+    """The node listens beyond loopback on exactly the ports that the instructions name."""
+    named = set(re.findall(r"\d+", re.search("on the TCP ports (.*)", printed)[1]))
+    addresses = [line.split()[4] for line in trial.shell("ss -Hltun").splitlines()]
+    opened = {a.rpartition(":")[2] for a in addresses if not a.startswith(("127.", "[::1]"))}
+    checked = re.search(r"trial\) echo ([\d ]+) ;;", (ROOT / "deploy/demo").read_text())[1]
+    expect(named == opened == set(checked.split()), named, opened, checked)
+
+
 def try_oauth(trial, password):
     """Jabber's request has no redirect URI."""
     enable, add = (command for _, command in commands(PAGE + "OAuth"))
@@ -79,7 +88,9 @@ def another_computer_logs_in_and_is_captured():
         command = commands(PAGE + "Start the trial")[0][1]
         expect("not a host name" in trial.shell("./deploy/demo --host 192.0.2.1", 1))
         try:
-            passwords = try_login(trial, trial.shell(command))
+            printed = trial.shell(command)
+            expect_named_ports(trial, printed)
+            passwords = try_login(trial, printed)
             expect("_cisco-uds" in trial.shell(commands(PAGE + "Discovery")[0][1]))
             try_oauth(trial, passwords["alice"])
             expect("first run ./deploy/demo down" in trial.shell("./deploy/demo", 1))
