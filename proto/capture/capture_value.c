@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "proto/capture/capture_value.h"
 
+#include <arpa/inet.h>
 #include <ctype.h>
 #include <openssl/hmac.h>
 
 #include "base/util/cleanup.h"
 #include "base/util/hex.h"
 #include "base/util/word_list.h"
+#include "proto/http/edge_prefix.h"
 #include "proto/http/http_params.h"
 
 #define VALUE_LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
@@ -26,12 +28,13 @@ static const struct {
     const char *names;
 } value_places[] = {
     {CAPTURE_VALUE_ATTRIBUTE, CAPTURE_VALUE_CONSTANT,
-     "type mechanism lang var category action subscription ask affiliation role client-type "
+     "type mechanism lang category action subscription ask affiliation role client-type "
      "client-version auth-type auth-policy algo"},
     {CAPTURE_VALUE_ATTRIBUTE, CAPTURE_VALUE_NUMBER,
      "h max version cup-version code ret-code status-code maxstanzas maxchars seconds start "
      "requestedcount returnedcount totalcount max_items"},
     {CAPTURE_VALUE_ATTRIBUTE, CAPTURE_VALUE_NAMESPACE, "node"},
+    {CAPTURE_VALUE_ATTRIBUTE, CAPTURE_VALUE_KEY, "var"},
     {CAPTURE_VALUE_ATTRIBUTE, CAPTURE_VALUE_NAME, "name nick nickname group"},
     {CAPTURE_VALUE_ATTRIBUTE, CAPTURE_VALUE_ID, "id previd queryid sid"},
     {CAPTURE_VALUE_ATTRIBUTE, CAPTURE_VALUE_HOST, "domain host server.primary server.backup"},
@@ -48,8 +51,9 @@ static const struct {
      "username userid persona-id email directoryuri"},
     {CAPTURE_VALUE_ELEMENT, CAPTURE_VALUE_URL, "uri"},
     {CAPTURE_VALUE_PARAMETER, CAPTURE_VALUE_CONSTANT,
-     "client_id response_type grant_type scope realm service_name code_challenge_method "
-     "token_type error transport"},
+     "response_type grant_type scope realm code_challenge_method token_type error transport"},
+    {CAPTURE_VALUE_PARAMETER, CAPTURE_VALUE_IDENTIFIER, "client_id"},
+    {CAPTURE_VALUE_PARAMETER, CAPTURE_VALUE_SERVICE, "service_name"},
     {CAPTURE_VALUE_PARAMETER, CAPTURE_VALUE_NUMBER,
      "start max expires expires_in rport reg-id"},
     {CAPTURE_VALUE_PARAMETER, CAPTURE_VALUE_NAME, "name first last displayname"},
@@ -79,6 +83,20 @@ static const char value_namespaces[] =
 static const char value_own_segments[] =
     "cucm-uds version servers users user private options devices credentials extensions "
     "service latest ssosp oauth authorize token revoke ws public config local login chat axl";
+
+/* The beginnings of the constants that have a dot, as a host name has. */
+static const char value_dotted_constants[] = "application/ presence.winfo";
+
+/* The beginnings of the names of standard form fields, and of EPASSoap's properties. */
+static const char value_own_keys[] =
+    "muc# pubsub# AdhocSubscriptions. CUP. IM. MeetingDND. OfflineIM. PhoneDND. Presence.";
+
+/* No top-level domain is among them. */
+static const char value_file_extensions[] =
+    "xml sgn tlv json wsdl xsd html js css txt ico svg png jpg jpeg gif";
+
+/* The beginnings of the names of Cisco's devices and configuration files. */
+static const char value_device_types[] = "SP CSF BOT TCT TAB SEP XML";
 
 /* How many bytes at the start of the text are in the set. */
 static size_t value_span(struct span text, const char *set)
@@ -130,13 +148,62 @@ bool capture_value_is_word(struct span text)
            value_span(text, VALUE_LETTERS VALUE_DIGITS "-_.+") == text.size;
 }
 
-bool capture_value_is_known_namespace(struct span ns)
+/* The size of the first word of the list with which the text begins; 0 if there is none. */
+static size_t value_prefix_size(const char *list, struct span text)
 {
-    struct span rest = span_text(value_namespaces), start;
+    struct span rest = span_text(list), start;
 
     while ((start = word_list_next(&rest)).size > 0)
-        if (span_has_prefix(ns, start))
+        if (span_has_prefix(text, start))
+            return start.size;
+    return 0;
+}
+
+bool capture_value_is_known_namespace(struct span ns)
+{
+    return value_prefix_size(value_namespaces, ns) > 0;
+}
+
+/* ---- Names inside words ----------------------------------------------------------------- */
+
+/* Whether the text has the form of a host name, an IPv4 address or a name such as john.smith.
+ * A version has not. */
+static bool value_is_dotted_name(struct span text)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    struct in_addr address;
+
+    for (size_t i = 1; i + 1 < text.size; i++)
+        if (text.ptr[i] == '.' && isalpha((unsigned char)text.ptr[i + 1]))
             return true;
+    return inet_pton(AF_INET, arena_text(&arena, text), &address) == 1;
+}
+
+static bool value_is_own_name(const struct capture_value_rules *rules, struct span name)
+{
+    CLEANUP(strbuf_done) struct strbuf lower = {0};
+
+    return name.size > 0 && !word_list_has(value_own_segments, name) &&
+           (rules->is_user(name, rules->arg) ||
+            rules->is_domain(value_lower(name, &lower), rules->arg));
+}
+
+/* Whether any sequence of the word's parts names a user or a domain of the cluster, also after
+ * a device type. */
+static bool value_has_own_name(const struct capture_value_rules *rules, struct span word)
+{
+    static const char separators[] = "-_.+";
+
+    for (; word.size > 0; (void)value_take(&word, separators), word = span_from(word, 1)) {
+        const size_t type_size = value_prefix_size(value_device_types, word);
+        for (struct span rest = word; rest.size > 0; rest = span_from(rest, 1)) {
+            (void)value_take(&rest, separators);
+            const struct span parts = span_first(word, word.size - rest.size);
+            if (value_is_own_name(rules, parts) ||
+                (type_size > 0 && value_is_own_name(rules, span_from(parts, type_size))))
+                return true;
+        }
+    }
     return false;
 }
 
@@ -226,6 +293,37 @@ static void value_add_url(struct strbuf *out, const struct capture_value_rules *
     }
 }
 
+/* The labels of an SRV name stay (RFC 2782), and its domain is replaced. */
+static void value_add_service(struct strbuf *out, const struct capture_value_rules *rules,
+                              struct span name)
+{
+    for (int i = 0; i < 2 && span_has_prefix(name, SPAN("_")); i++) {
+        const struct span label = span_first(name, span_index(name, '.'));
+        if (!capture_value_is_word(label))
+            break;
+        strbuf_add(out, span_first(name, label.size + 1));
+        name = span_from(name, label.size + 1);
+    }
+    value_add_host(out, rules, name);
+}
+
+static bool value_is_fixed_key(const struct capture_value_rules *rules, struct span key)
+{
+    CLEANUP(strbuf_done) struct strbuf lower = {0};
+
+    if (key.size > VALUE_CONSTANT_MAX ||
+        value_span(key, VALUE_LETTERS VALUE_DIGITS "-_./+:#{}") < key.size)
+        return false;
+    if (capture_value_is_known_namespace(span_from(key, value_span(key, "{"))) ||
+        span_has_prefix(key, SPAN("{urn:presenced:")))
+        return true;
+    if (value_prefix_size(value_own_keys, key) > 0)
+        return !rules->is_user(key, rules->arg) &&
+               !rules->is_domain(value_lower(key, &lower), rules->arg);
+    return capture_value_is_word(key) && !value_is_dotted_name(key) &&
+           !value_has_own_name(rules, key);
+}
+
 static struct span value_kept(enum capture_value_kind kind, struct span value)
 {
     static const char constant[] = VALUE_LETTERS VALUE_DIGITS "-_./+:#*";
@@ -238,6 +336,11 @@ static struct span value_kept(enum capture_value_kind kind, struct span value)
                    ? value
                    : SPAN_NONE;
     if (kind == CAPTURE_VALUE_NAMESPACE && !capture_value_is_known_namespace(word))
+        return SPAN_NONE;
+    if (kind == CAPTURE_VALUE_CONSTANT &&
+        (span_has_prefix(span_from(value, word.size), SPAN("@")) ||
+         (value_is_dotted_name(word) && !capture_value_is_known_namespace(word) &&
+          value_prefix_size(value_dotted_constants, word) == 0)))
         return SPAN_NONE;
     return word.size <= VALUE_CONSTANT_MAX && kind != CAPTURE_VALUE_OTHER ? word : SPAN_NONE;
 }
@@ -264,7 +367,17 @@ void capture_value_add(struct strbuf *out, const struct capture_value_rules *rul
     case CAPTURE_VALUE_URL:
         value_add_url(out, rules, value);
         return;
+    case CAPTURE_VALUE_SERVICE:
+        value_add_service(out, rules, value);
+        return;
+    case CAPTURE_VALUE_KEY:
+        if (value_is_fixed_key(rules, value))
+            strbuf_add(out, value);
+        else
+            value_add_address(out, rules, value, true);
+        return;
     case CAPTURE_VALUE_OTHER:
+    case CAPTURE_VALUE_IDENTIFIER:
     case CAPTURE_VALUE_CONSTANT:
     case CAPTURE_VALUE_NUMBER:
     case CAPTURE_VALUE_NAMESPACE:
@@ -276,19 +389,33 @@ void capture_value_add(struct strbuf *out, const struct capture_value_rules *rul
 
 /* ---- Paths and forms -------------------------------------------------------------------- */
 
+static struct span value_without_extensions(struct span name)
+{
+    for (size_t i = name.size; i-- > 0;) {
+        if (name.ptr[i] != '.')
+            continue;
+        if (!word_list_has(value_file_extensions, span_from(name, i + 1)))
+            break;
+        name = span_first(name, i);
+    }
+    return name;
+}
+
+/* An edge prefix is the base64 of a domain, and may be a word. */
+static bool value_is_edge_prefix(struct span segment)
+{
+    CLEANUP(strbuf_done) struct strbuf path = {0};
+
+    strbuf_printf(&path, "/%.*s/", SPAN_ARG(segment));
+    return edge_prefix_find(strbuf_span(&path)).size > 0;
+}
+
 static bool value_is_fixed_segment(const struct capture_value_rules *rules, struct span segment)
 {
-    if (word_list_has(value_own_segments, segment))
-        return true;
-    if (!capture_value_is_word(segment) || rules->is_user(segment, rules->arg))
-        return false;
-    for (struct span rest = segment; rest.size > 0; rest = span_from(rest, 1)) {
-        const struct span part = value_take(&rest, "-_.");
-        if (part.size > 0 && !word_list_has(value_own_segments, part) &&
-            rules->is_user(part, rules->arg))
-            return false;
-    }
-    return true;
+    return word_list_has(value_own_segments, segment) ||
+           (capture_value_is_word(segment) &&
+            !value_is_dotted_name(value_without_extensions(segment)) &&
+            !value_is_edge_prefix(segment) && !value_has_own_name(rules, segment));
 }
 
 /* A file such as CSFalice.cnf.xml is named after a device, and so often after its user. */
@@ -302,7 +429,7 @@ static bool value_add_device_file(struct strbuf *out, const struct capture_value
         return false;
     struct span name = span_first(segment, segment.size - suffix.size);
     const struct span type = span_first(name, span_has_prefix(name, SPAN("SP")) ? 2 : 3);
-    if (word_list_has("SP CSF BOT TCT TAB SEP XML", type)) {
+    if (word_list_has(value_device_types, type)) {
         strbuf_add(out, type);
         name = span_from(name, type.size);
     }
@@ -320,7 +447,10 @@ bool capture_value_add_path(struct strbuf *out, const struct capture_value_rules
     CLEANUP(arena_done) struct arena arena = {0};
     struct span previous = SPAN("");
 
-    for (path = span_from(path, span_index(path, '/')); path.size > 0;) {
+    path = span_from(path, span_index(path, '/'));
+    const size_t prefix_size = path.size ? edge_prefix_find(path).size : 0;
+    strbuf_add_text(out, prefix_size ? "/PREFIX" : "");
+    for (path = span_from(path, prefix_size); path.size > 0;) {
         path = span_from(path, 1);
         const struct span encoded = value_take(&path, "/");
         const struct span segment = http_params_decode(encoded, &arena);

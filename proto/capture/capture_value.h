@@ -29,15 +29,19 @@ enum capture_value_place {
 };
 
 enum capture_value_kind {
-    CAPTURE_VALUE_OTHER,     /* removed */
-    CAPTURE_VALUE_CONSTANT,  /* its first word stays */
-    CAPTURE_VALUE_NUMBER,    /* stays if it is a number or a version */
-    CAPTURE_VALUE_NAMESPACE, /* stays if it is one of a standard or of Cisco */
-    CAPTURE_VALUE_NAME,      /* name-HASH */
-    CAPTURE_VALUE_ID,        /* id-HASH */
-    CAPTURE_VALUE_HOST,      /* host-HASH.example or domain-HASH.example, with its port */
-    CAPTURE_VALUE_ADDRESS,   /* [NAME@]HOST[/NAME] */
-    CAPTURE_VALUE_USER,      /* NAME[@HOST] */
+    CAPTURE_VALUE_OTHER,    /* removed */
+    CAPTURE_VALUE_CONSTANT, /* its first word stays, unless it has the form of a host or address
+                             */
+    CAPTURE_VALUE_IDENTIFIER, /* of a client or a feature: its first word stays */
+    CAPTURE_VALUE_KEY,        /* of a field or a property: stays unless it may be a name */
+    CAPTURE_VALUE_SERVICE,    /* an SRV name: _SERVICE._PROTO.HOST */
+    CAPTURE_VALUE_NUMBER,     /* stays if it is a number or a version */
+    CAPTURE_VALUE_NAMESPACE,  /* stays if it is one of a standard or of Cisco */
+    CAPTURE_VALUE_NAME,       /* name-HASH */
+    CAPTURE_VALUE_ID,         /* id-HASH */
+    CAPTURE_VALUE_HOST,       /* host-HASH.example or domain-HASH.example, with its port */
+    CAPTURE_VALUE_ADDRESS,    /* [NAME@]HOST[/NAME] */
+    CAPTURE_VALUE_USER,       /* NAME[@HOST] */
     CAPTURE_VALUE_URL,
 };
 
@@ -48,8 +52,9 @@ enum capture_value_kind capture_value_kind_at(enum capture_value_place place, st
 void capture_value_add(struct strbuf *out, const struct capture_value_rules *rules,
                        enum capture_value_kind kind, struct span value);
 
-/* Keeps a segment that is a word, names no user, and does not follow one such as "user".
- * Returns false for the path of an upload or a webhook, of which only the first segment stays.
+/* Keeps a segment that is a word, has no dot except before a file extension, names no user or
+ * domain, and does not follow one such as "user". An edge prefix becomes "/PREFIX". Returns
+ * false for the path of an upload or a webhook, of which only the first segment stays.
  */
 bool capture_value_add_path(struct strbuf *out, const struct capture_value_rules *rules,
                             struct span path);

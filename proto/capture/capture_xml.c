@@ -34,8 +34,13 @@ static struct span xml_replaced(const struct xml_copy *c, enum capture_value_kin
 static enum capture_value_kind xml_attribute_kind(const struct xml_node *n,
                                                   const struct xml_attr *a)
 {
-    if (xml_is_boolean(a->value) || (span_is(n->name, "property") && span_is(a->name, "name")))
+    if (xml_is_boolean(a->value))
         return CAPTURE_VALUE_CONSTANT;
+    if (span_is(n->name, "property") && span_is(a->name, "name"))
+        return CAPTURE_VALUE_KEY;
+    if (span_is(n->name, "feature") && span_is(a->name, "var") &&
+        span_index(a->value, ':') < a->value.size)
+        return CAPTURE_VALUE_IDENTIFIER; /* a namespace */
     return capture_value_kind_at(CAPTURE_VALUE_ATTRIBUTE, a->name);
 }
 

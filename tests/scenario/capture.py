@@ -143,6 +143,10 @@ def plant_in_http(word, user, password):
         f"/CSF{word()}.cnf.xml",
         f"/unknown/{other}/{other}-config.xml",
         f"/unknown/{word()}%40{word()}.test",
+        f"/photos/{word()}.{word()}_thumb.png",
+        f"/CSF{other}.xml",
+        f"/{DOMAIN}/x",
+        f"/get_edge_config?service_name=_cisco-uds._tcp.{word()}.test&realm={word()}.test",
         f"/hooks/{word()}",
         "/cucm-uds/users",
     ):
@@ -160,6 +164,7 @@ def plant_in_http(word, user, password):
     key = epas.login(node(), user, password)
     once = epas.one_time_password(node(), key)
     epas.call(node(), key, "set-user-config", f"<property name='a'>{word()}</property>")
+    epas.call(node(), key, "set-user-config", f"<property name='{word()}@{word()}.test'/>")
     epas.try_login(node(), word(), word())
     tokens.token_login(node(), issued["access_token"]).leave()
     word.words += [
@@ -185,6 +190,7 @@ def plant_in_xmpp(word, user, password):
         for namespace in ("jabber:client", "urn:xmpp:sid:0", "jabber:x:data", "urn:unknown") * 3:
             wire.message(wire.jid, word(), word(), word.element(namespace))
             wire.ask(word.element(namespace), "set")
+        wire.message(wire.jid, word(), word(), occupant.form({user: "", f"{word()}.{word()}": ""}))
         item = f"<item jid='{word()}@{word()}.test' name='{word()}'><group>{word()}</group></item>"
         wire.ask(f"<query xmlns='jabber:iq:roster'>{item}</query>", "set")
         room = occupant.create(wire, word(), roomname=word(), roomsecret=word.number())

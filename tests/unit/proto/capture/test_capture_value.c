@@ -10,7 +10,8 @@
 static bool is_user(struct span name, const void *arg)
 {
     (void)arg;
-    return span_is(name, "alice") || span_is(name, "service");
+    return span_is(name, "alice") || span_is(name, "service") || span_is(name, "john.smith") ||
+           span_is(name, "mary-ann");
 }
 
 static bool is_domain(struct span host, const void *arg)
@@ -45,6 +46,22 @@ static void each_kind_keeps_only_its_form(void **state)
         {CAPTURE_VALUE_OTHER, "secret", "x"},
         {CAPTURE_VALUE_OTHER, "", ""},
         {CAPTURE_VALUE_CONSTANT, "Jabber/14.2 (of Alice)", "Jabber/14.2"},
+        {CAPTURE_VALUE_CONSTANT, "application/vnd.api+json", "application/vnd.api+json"},
+        {CAPTURE_VALUE_CONSTANT, "presence.winfo", "presence.winfo"},
+        {CAPTURE_VALUE_CONSTANT, "other.test", "x"},
+        {CAPTURE_VALUE_CONSTANT, "192.0.2.1", "x"},
+        {CAPTURE_VALUE_CONSTANT, "bob@other.test", "x"},
+        {CAPTURE_VALUE_IDENTIFIER, "com.example.app", "com.example.app"},
+        {CAPTURE_VALUE_SERVICE, "_cisco-uds", "_cisco-uds"},
+        {CAPTURE_VALUE_SERVICE, "_cisco-uds._tcp.im.test", "_cisco-uds._tcp.domain-#.example"},
+        {CAPTURE_VALUE_KEY, "FORM_TYPE", "FORM_TYPE"},
+        {CAPTURE_VALUE_KEY, "muc#roomconfig_roomname", "muc#roomconfig_roomname"},
+        {CAPTURE_VALUE_KEY, "{urn:xmpp:fulltext:0}fulltext", "{urn:xmpp:fulltext:0}fulltext"},
+        {CAPTURE_VALUE_KEY, "Presence.Primary.Port", "Presence.Primary.Port"},
+        {CAPTURE_VALUE_KEY, "IM.test", "name-#"},
+        {CAPTURE_VALUE_KEY, "alice", "name-#"},
+        {CAPTURE_VALUE_KEY, "jane.doe", "name-#"},
+        {CAPTURE_VALUE_KEY, "bob@other.test", "name-#@host-#.example"},
         {CAPTURE_VALUE_NUMBER, "14.0.1", "14.0.1"},
         {CAPTURE_VALUE_NUMBER, "1 word", "x"},
         {CAPTURE_VALUE_NAMESPACE, "\"urn:cisco:epas:soap/login\"", "urn:cisco:epas:soap/login"},
@@ -76,6 +93,17 @@ static void a_path_keeps_its_fixed_segments(void **state)
         {"/cucm-uds/user/bob/devices/CSFbob/", "/cucm-uds/user/name-#/devices/name-#/"},
         {"/cucm-uds/user/user/devices", "/cucm-uds/user/name-#/devices"},
         {"/photos/alice.jpg", "/photos/name-#"},
+        {"/photos/john.smith.jpg", "/photos/name-#"},
+        {"/photo/john.smith_thumb.png", "/photo/name-#"},
+        {"/photo/small_mary-ann_2.png", "/photo/name-#"},
+        {"/CSFjohn.smith.xml", "/name-#"},
+        {"/CSFalice.xml", "/name-#"},
+        {"/im.test/x", "/name-#/x"},
+        {"/other.test/v1.0", "/name-#/v1.0"},
+        {"/aW0udGVzdA/get_edge_config", "/PREFIX/get_edge_config"},
+        {"/a/aW0udGVzdA", "/a/name-#"},
+        {"/.well-known/host-meta.json", "/.well-known/host-meta.json"},
+        {"/jabber-config.xml.sgn", "/jabber-config.xml.sgn"},
         {"/a/0a1b2c3d4e", "/a/name-#"},
         {"/SPDefault.cnf.xml", "/SPDefault.cnf.xml"},
         {"/CSFbob.cnf.xml.sgn", "/CSFname-#.cnf.xml.sgn"},
