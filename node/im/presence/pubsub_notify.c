@@ -26,13 +26,15 @@ static bool pubsub_notify_is_first(const Store__ItemOptions *o, size_t position,
     return false;
 }
 
-/* Whether a wall separates the user from the publisher of a new item. */
+/* Whether a wall separates the user from the publisher of a new or retracted item. */
 static bool pubsub_notify_is_walled(const struct user *u, const Store__FeedRow *row)
 {
     const struct statedb_view *view = im_view(u->worker->im);
     const struct read_wall_sides sides = read_wall_sides(view, user_name(u));
     READ_OWNED Store__ItemRow *item = NULL;
 
+    if (row->publisher[0])
+        return read_wall_separates(view, user_name(u), span_text(row->publisher));
     return read_wall_has_side(&sides) && row->step == STORE__ITEM_STEP__KIND__PUBLISH &&
            read_item_at(view, span_text(row->user), span_text(row->contact), row->item_number,
                         &item) == 1 &&

@@ -13,6 +13,7 @@
 #include "replication/apply/refusal.h"
 #include "replication/apply/user/pubsub_privilege.h"
 #include "replication/read/read_item.h"
+#include "replication/read/read_wall.h"
 
 static const struct disco_identity pubsub_disco_identity = {"pubsub", "service",
                                                             "Publish-subscribe"};
@@ -132,8 +133,9 @@ static void pubsub_disco_items(struct xmpp_iq *iq, struct span name,
     }
     int rc = 0;
     READ_EACH (read_item_list, it, xmpp_iq_view(iq), iq->to.domain, name, &rc)
-        disco_add_item(iq->arena, query, iq->to.domain,
-                       arena_copy(iq->arena, span_text(it.row->id)));
+        if (!read_wall_separates(xmpp_iq_view(iq), iq->requester, span_text(it.row->publisher)))
+            disco_add_item(iq->arena, query, iq->to.domain,
+                           arena_copy(iq->arena, span_text(it.row->id)));
     if (rc < 0)
         xmpp_iq_fail(iq, STANZA_ERROR_INTERNAL_SERVER_ERROR);
     else

@@ -16,6 +16,7 @@
 #include "replication/apply/user/apply_pubsub.h"
 #include "replication/apply/user/pubsub_privilege.h"
 #include "replication/read/read_item.h"
+#include "replication/read/read_wall.h"
 
 _Static_assert((int)PUBSUB_ADMIN_OWNER == (int)PUBSUB_PRIVILEGE(OWNER) &&
                    (int)PUBSUB_ADMIN_MEMBER == (int)PUBSUB_PRIVILEGE(MEMBER),
@@ -93,7 +94,9 @@ static void pubsub_members_send_last(struct session *s, struct span name, uint64
     if (node->options->last != STORE__ITEM_LAST__LAST_NEVER &&
         !pubsub_privilege_read_refusal(node, session_user(s)))
         READ_EACH (read_item_list, it, im_view(im), last.service, name, NULL)
-            if (!pubsub_members_send_item(&last, it.number, it.row))
+            if (!read_wall_separates(im_view(im), session_user(s),
+                                     span_text(it.row->publisher)) &&
+                !pubsub_members_send_item(&last, it.number, it.row))
                 break;
 }
 

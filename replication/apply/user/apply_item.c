@@ -242,6 +242,7 @@ struct item_change {
     const Store__ItemStep *step;
     uint64_t number; /* of the step, and of the item it publishes */
     Store__ItemNodeRow *node;
+    char *publisher; /* FeedRow.publisher, or NULL */
 };
 
 void apply_item_charge(struct apply *a, struct span payer, int nodes, int64_t size)
@@ -272,6 +273,8 @@ static void item_notify(struct apply *a, const struct item_change *change)
     row.step = change->step->kind;
     row.item = change->step->item;
     row.item_number = change->number;
+    if (change->publisher)
+        row.publisher = change->publisher;
     if (row.step == STORE__ITEM_STEP__KIND__DELETE)
         row.options = change->node->options;
     apply_feed(a, &row);
@@ -382,6 +385,22 @@ static void item_delete_node(struct apply *a, const struct item_change *change)
         item_notify(a, change);
 }
 
+/* A wall applies to the retraction of an item as to the item. A PEP node needs no publisher,
+ * because the wall applies to its owner. */
+static void item_retract(struct apply *a, struct item_change *change)
+{
+    const Store__ItemStep *s = change->step;
+    const Store__ItemRow *item =
+        !strchr(change->command->user, '@') && read_wall_exists(a->view)
+            ? apply_item_find(a, change->user, s->node, s->item)
+            : NULL;
+
+    change->publisher = item ? item->publisher : NULL;
+    item_drop_id(a, change);
+    if (s->is_told || !change->node->options->is_retract_quiet)
+        item_notify(a, change);
+}
+
 static void item_step(struct apply *a, struct item_change *change)
 {
     const Store__ItemStep *s = change->step;
@@ -397,9 +416,7 @@ static void item_step(struct apply *a, struct item_change *change)
         item_publish(a, change);
         break;
     case STORE__ITEM_STEP__KIND__RETRACT:
-        item_drop_id(a, change);
-        if (s->is_told || !change->node->options->is_retract_quiet)
-            item_notify(a, change);
+        item_retract(a, change);
         break;
     case STORE__ITEM_STEP__KIND__PURGE:
         item_purge(a, change);
