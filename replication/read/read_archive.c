@@ -3,6 +3,7 @@
 
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
+#include "proto/archive/message_content.h"
 #include "replication/read/archive_scan.h"
 #include "replication/read/read.h"
 #include "replication/read/read_address.h"
@@ -212,6 +213,20 @@ static bool archive_describe(const struct archive_range *r, uint64_t index,
 /* Called for each row of a range until it returns 0 or an error. */
 typedef int (*archive_each_fn)(const struct read_archive_row *row, void *arg);
 
+/* A copy of a retracted message, without the ID, moderator and reason of the retraction. */
+static const Store__MessageRow *archive_bare_tombstone(const Store__MessageRow *m,
+                                                       struct arena *arena)
+{
+    CLEANUP(strbuf_done) struct strbuf body = {0};
+    Store__MessageRow *copy = arena_zeroed(arena, sizeof(*copy));
+
+    message_content_tombstone(m->stamp_us, SPAN_NONE, &body);
+    *copy = *m;
+    copy->body =
+        (ProtobufCBinaryData){body.size, (uint8_t *)arena_text(arena, strbuf_span(&body))};
+    return copy;
+}
+
 static int archive_visit(const struct archive_range *r, uint64_t index, archive_each_fn each,
                          void *arg)
 {
@@ -222,7 +237,10 @@ static int archive_visit(const struct archive_range *r, uint64_t index, archive_
     int rc = read_message(r->view, index, &m);
     if (rc != 1)
         return rc < 0 ? rc : 1; /* trimmed since the scan began */
-    if (archive_describe(r, index, read_room_private_for(m, r->user, &arena), &row))
+    const Store__MessageRow *shown = read_room_private_for(m, r->user, &arena);
+    if (r->query->has_bare_tombstones && m->room && m->room->is_retracted)
+        shown = archive_bare_tombstone(shown, &arena);
+    if (archive_describe(r, index, shown, &row))
         rc = each(&row, arg);
     return rc;
 }

@@ -30,6 +30,8 @@ struct read_archive_query {
     uint64_t after_us, before_us;
     bool is_live_only, is_placed_only;
     bool shows_hidden; /* also the rows that have expired (read_expiry.h) */
+    /* A tombstone shows only the message's own time, and nothing of its retraction. */
+    bool has_bare_tombstones;
     uint32_t max;      /* page size; 0: only is_complete is returned */
     bool is_backwards; /* the last page within the bounds instead of the first */
 };

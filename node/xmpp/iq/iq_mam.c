@@ -158,6 +158,7 @@ static int archive_read_request(struct archive_request *r, const struct xml_node
     const uint64_t end_us = r->is_of_room ? archive_readable_until(r->iq) : 0;
     if (end_us && (!r->bounds.end_us || r->bounds.end_us > end_us))
         r->bounds.end_us = end_us;
+    r->bounds.has_bare_tombstones = end_us != 0; /* a retraction may follow the wall */
     r->page.is_backwards = r->bounds.is_backwards;
     if (archive_narrow(r, q->after_id, true) < 0 || archive_narrow(r, q->before_id, false) < 0)
         return ERR_PROTOCOL;
