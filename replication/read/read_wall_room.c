@@ -31,7 +31,8 @@ struct read_wall_sides read_wall_room_stored(const struct read_wall_room *room)
 /* ---- Deciding --------------------------------------------------------------------------- */
 
 enum wall_room_rank {
-    WALL_ROOM_CREATOR = 1, /* who is still an owner */
+    WALL_ROOM_LAST_OCCUPANT = 1, /* whose removal would delete the room */
+    WALL_ROOM_CREATOR,           /* who is still an owner */
     WALL_ROOM_OWNER,
     WALL_ROOM_MEMBER,
     WALL_ROOM_TEAM,
@@ -53,6 +54,8 @@ struct wall_room_vote {
 static void wall_room_count(struct wall_room_vote *v, struct read_wall_sides sides,
                             struct wall_room_claim claim)
 {
+    if (!read_wall_has_side(&sides))
+        return;
     for (size_t i = 0; i < v->count; i++) {
         struct wall_room_claim *best = &v->claims[i];
         claim.side = read_wall_is_on(&sides, v->numbers[i], 1);
@@ -103,6 +106,40 @@ static void wall_room_count_all(struct wall_room_vote *v, const struct read_wall
             (struct wall_room_claim){.rank = WALL_ROOM_OCCUPANT, .order = it.row->entered});
 }
 
+static void wall_room_add_result(const struct wall_room_vote *v, struct read_wall_sides *sides)
+{
+    for (size_t i = 0; i < v->count; i++)
+        if (v->claims[i].rank)
+            read_wall_put_on(sides, v->numbers[i], v->claims[i].side);
+}
+
+/* Whether the room would be deleted if its last occupant left. */
+static bool wall_room_is_temporary(const Store__RoomRow *row)
+{
+    return (!row->config->is_persistent || row->is_locked) && !read_room_is_held(row);
+}
+
+/* If the vote would exclude every occupant, the earliest one that can stay wins it. */
+static void wall_room_keep_occupant(struct wall_room_vote *v, const struct read_wall_room *room,
+                                    const struct read_wall_sides *stored)
+{
+    struct read_wall_sides voted = *stored, earliest = {0};
+    uint64_t entered = UINT64_MAX;
+
+    wall_room_add_result(v, &voted);
+    READ_EACH (read_room_occupants, it, room->view, room->name, NULL) {
+        const struct read_wall_sides person =
+            wall_room_person(room, span_text(it.row->address));
+        if (!read_wall_room_opposes(&voted, &person))
+            return;
+        if (it.row->entered < entered && !read_wall_room_opposes(stored, &person)) {
+            entered = it.row->entered;
+            earliest = person;
+        }
+    }
+    wall_room_count(v, earliest, (struct wall_room_claim){.rank = WALL_ROOM_LAST_OCCUPANT});
+}
+
 void read_wall_room_decide(const struct read_wall_room *room,
                            const struct read_wall_sides *wanted, struct read_wall_sides *sides)
 {
@@ -115,11 +152,12 @@ void read_wall_room_decide(const struct read_wall_room *room,
             v.claims[v.count] = (struct wall_room_claim){0};
             v.numbers[v.count++] = (uint16_t)number;
         }
-    if (v.count > 0)
-        wall_room_count_all(&v, room);
-    for (size_t i = 0; i < v.count; i++)
-        if (v.claims[i].rank)
-            read_wall_put_on(sides, v.numbers[i], v.claims[i].side);
+    if (v.count == 0)
+        return;
+    wall_room_count_all(&v, room);
+    if (wall_room_is_temporary(room->row))
+        wall_room_keep_occupant(&v, room, sides);
+    wall_room_add_result(&v, sides);
 }
 
 uint64_t read_wall_room_excludes(const struct statedb_view *view, struct span room,
@@ -145,4 +183,10 @@ uint64_t read_wall_room_excludes(const struct statedb_view *view, struct span ro
             since_us = MIN(since_us, slot->since_us);
     }
     return since_us == UINT64_MAX ? 1 : MAX(since_us, 1); /* the wall may just have ended */
+}
+
+bool read_wall_room_hides(const struct statedb_view *view, struct span room,
+                          const Store__RoomRow *row, struct span address)
+{
+    return row->config->is_hidden && read_wall_room_excludes(view, room, address) != 0;
 }

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Walls in rooms (read_wall.h). A room belongs to at most one side of each wall, and excludes
- * the other side. Its side is stored when somebody of either side first takes part, and lasts
- * as long as the wall. Otherwise a change of teams would open what one side has written to the
- * other. The host decides for a peer's room.
+ * the other side. Its side is stored as soon as it has a member, a team or an occupant of
+ * either side, and lasts as long as the wall. Otherwise a change of teams would open what one
+ * side has written to the other. The host decides for a peer's room.
  *
  * Threads: any. */
 #pragma once
@@ -20,7 +20,8 @@ struct read_wall_room {
 struct read_wall_sides read_wall_room_stored(const struct read_wall_room *room);
 
 /* For each wall that `wanted` is on a side of and *sides is not, adds the side of the room's
- * first owner; or else of its earliest member, its first team, or its earliest occupant. */
+ * first owner; or else of its earliest member, its first team, or its earliest occupant. A room
+ * that is not persistent takes its earliest occupant's side if it would otherwise lose all. */
 void read_wall_room_decide(const struct read_wall_room *room,
                            const struct read_wall_sides *wanted, struct read_wall_sides *sides);
 
@@ -35,3 +36,8 @@ static inline bool read_wall_room_opposes(const struct read_wall_sides *room,
  */
 uint64_t read_wall_room_excludes(const struct statedb_view *view, struct span room,
                                  struct span address);
+
+/* Whether the room is hidden and excludes the address, which then may not see its name and
+ * description. */
+bool read_wall_room_hides(const struct statedb_view *view, struct span room,
+                          const Store__RoomRow *row, struct span address);

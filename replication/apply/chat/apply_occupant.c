@@ -338,7 +338,7 @@ static bool occupant_find_room(struct apply *a, struct occupant_entry *e)
         return true;
     const Store__RoomTombstone *tombstone = apply_room_row_tombstone(a, name);
     if (tombstone && tombstone->until_us >= a->stamp_us) {
-        apply_refuse(a, REFUSAL_GONE);
+        apply_refuse(a, apply_occupant_wall_gone(a, name, e->user));
         return false;
     }
     if (!e->command->may_create) {

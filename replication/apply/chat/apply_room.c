@@ -608,6 +608,7 @@ void apply_room_change(struct apply *a, const Store__RoomChange *c)
     apply_room_team_set(a, &ch.room, c);
     if (c->config)
         room_configure(a, &ch, c->config);
+    apply_occupant_wall_changed(a, &ch.room, c);
     if (c->archive)
         room_set_archive(a, &ch);
     if (c->subject)

@@ -156,6 +156,8 @@ static void room_row_put_tombstone(struct apply *a, const struct apply_room_row 
     row.config = &config;
     row.tombstone = room->row->tombstone;
     row.secret = room->row->secret; /* a repeated migration recognizes its room by it */
+    row.wall_sides = room->row->wall_sides;
+    row.walls_index = room->row->walls_index;
     apply_room_row_put(a, &(struct apply_room_row){name, &row});
     room_row_expiry_key(&a->key, a->group, row.tombstone->until_us);
     strbuf_add(&a->key, name);

@@ -9,16 +9,19 @@
 #include "replication/read/read_peer.h"
 
 /* Of one step. Each takes some tens of milliseconds. */
-enum { WALL_FOLLOW_ROOMS_MAX = 10000, WALL_FOLLOW_OCCUPANTS_MAX = 10000 };
+enum {
+    WALL_FOLLOW_ROOMS_MAX = 10000,
+    WALL_FOLLOW_USERS_MAX = 10000, /* occupants, or members of empty rooms */
+    WALL_FOLLOW_ROOM_COST = 5,     /* an empty room counts as this many more members */
+};
 
-void apply_wall_follow_rooms(struct apply *a)
+/* Continues the pass over the rooms with occupants, or over the empty ones. Returns whether the
+ * pass is complete. */
+static bool wall_follow_pass(struct apply *a, Store__WallHeadRow *head)
 {
     CLEANUP(strbuf_done) struct strbuf upper = {0};
-    Store__WallHeadRow *head = read_wall_head(a->view, a->arena);
-    size_t occupant_count = 0, at = 0;
+    size_t user_count = 0, at = 0;
 
-    if (!head || !head->has_unchecked_rooms)
-        return;
     keyspace_room(&upper, a->group, KEYSPACE_ROOM, SPAN_NONE);
     const size_t offset = upper.size;
     keyspace_after_prefix(&upper);
@@ -26,16 +29,43 @@ void apply_wall_follow_rooms(struct apply *a)
     strbuf_add_byte(&a->key, '\0');
     const struct apply_list rows =
         apply_list_range(a, KEYSPACE_ROOMS, strbuf_span(&upper), WALL_FOLLOW_ROOMS_MAX);
-    for (; at < rows.count && occupant_count < WALL_FOLLOW_OCCUPANTS_MAX; at++) {
+    for (; at < rows.count && user_count < WALL_FOLLOW_USERS_MAX; at++) {
         const Store__RoomRow *row = APPLY_UNPACK(a, rows.rows[at].value, store__room_row);
         head->checked_room = UNCONST(rows.rows[at].key.ptr + offset);
-        if (!row || row->occupant_count == 0)
+        if (!row || row->walls_index == head->table_index ||
+            (row->occupant_count == 0 && !head->is_checking_empty_rooms))
             continue;
-        occupant_count += row->occupant_count;
+        user_count += row->occupant_count ? row->occupant_count
+                                          : WALL_FOLLOW_ROOM_COST + row->member_count;
         apply_occupant_wall_check(a, span_text(head->checked_room), SPAN_NONE);
     }
-    head->has_unchecked_rooms = at < rows.count || rows.count == WALL_FOLLOW_ROOMS_MAX;
+    return at == rows.count && rows.count < WALL_FOLLOW_ROOMS_MAX;
+}
+
+/* Rooms with occupants come first, so that empty rooms delay no removal. */
+void apply_wall_follow_rooms(struct apply *a)
+{
+    Store__WallHeadRow *head = read_wall_head(a->view, a->arena);
+
+    if (!head || !head->has_unchecked_rooms)
+        return;
+    if (!head->is_checking_empty_rooms && wall_follow_pass(a, head)) {
+        head->is_checking_empty_rooms = true;
+        head->checked_room = UNCONST("");
+    }
+    head->has_unchecked_rooms = !head->is_checking_empty_rooms || !wall_follow_pass(a, head);
     apply_wall_put_head(a, head);
+}
+
+/* The rooms in which the user has an affiliation take the user's new sides. */
+static void wall_follow_affiliations(struct apply *a, struct span user)
+{
+    keyspace_text(&a->key, a->group, user);
+    strbuf_add_byte(&a->key, KEYSPACE_MENTION_ROOM);
+    const struct apply_list rows = apply_list_prefix(a, KEYSPACE_MENTIONS, SIZE_MAX);
+
+    for (size_t i = 0; i < rows.count; i++)
+        apply_occupant_wall_check(a, span_from(keyspace_text_at(rows.rows[i].key, 1), 1), user);
 }
 
 /* A peer's user has no sessions here, but its rooms have a mirror at that peer. */
@@ -58,6 +88,7 @@ static void wall_follow_user(struct apply *a, struct span user)
 
     if (!read_wall_has_side(&sides))
         return;
+    wall_follow_affiliations(a, user);
     if (apply_peer_of(a, user)) {
         wall_follow_remote_user(a, user, apply_peer_of(a, user));
         return;

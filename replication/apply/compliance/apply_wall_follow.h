@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The effects of changed walls and teams (apply_wall.h): occupants leave the rooms of the other
- * side, and peers learn the users' teams. */
+/* The effects of changed walls and teams (apply_wall.h): rooms store their sides, occupants
+ * leave the rooms of the other side, and peers learn the users' teams. */
 #pragma once
 
 struct apply;

@@ -153,6 +153,71 @@ static void a_room_goes_to_its_owner_before_its_earliest_member(void **state)
     assert_string_equal(act('a', ROOMCASE_SHOW, "Al", ""), "");
 }
 
+static bool excludes(const char *user)
+{
+    return read_wall_room_excludes(store_view(s), SPAN(ROOMCASE_TEA), span_text(user)) != 0;
+}
+
+/* A persistent room without occupants. */
+static void create_empty_room(const char *owner)
+{
+    assert_string_equal(act(0, ROOMCASE_CREATE, "p", ""), "");
+    assert_string_equal(act(0, ROOMCASE_AFFILIATE, owner, "o"), "");
+}
+
+static void an_empty_room_keeps_its_side(void **state)
+{
+    (void)state;
+    create_empty_room(STORE_ALICE);
+    (void)add("w", "red", "blue");
+    (void)store_team(s, "red", STORE_ALICE, true);
+    assert_string_equal(act('b', ROOMCASE_SHOW, "Bo", ""), "walled");
+}
+
+static void a_room_keeps_the_side_that_its_absent_owner_joins(void **state)
+{
+    (void)state;
+    create_empty_room(STORE_CAROL);
+    (void)add("w", "red", "blue");
+    assert_false(excludes(STORE_BOB));
+    (void)store_team(s, "red", STORE_CAROL, false);
+    (void)store_team(s, "red", STORE_CAROL, true);
+    assert_true(excludes(STORE_BOB));
+}
+
+static void a_room_keeps_the_side_of_a_new_member(void **state)
+{
+    (void)state;
+    create_empty_room(STORE_CAROL);
+    (void)add("w", "red", "blue");
+    assert_string_equal(act('c', ROOMCASE_AFFILIATE, STORE_ALICE, "m"), "");
+    (void)store_team(s, "red", STORE_ALICE, true);
+    assert_true(excludes(STORE_BOB));
+}
+
+static void a_temporary_room_goes_to_its_only_occupants(void **state)
+{
+    (void)state;
+    assert_string_equal(act('a', ROOMCASE_SHOW, "Al", ""), "");
+    assert_string_equal(act('b', ROOMCASE_SHOW, "Bo", ""), "");
+    assert_string_equal(act('a', ROOMCASE_LEAVE, "", ""), "");
+    (void)add("w", "red", "blue");
+    assert_string_equal(roomcase_inside(s), "b=Bo:np");
+    assert_string_equal(act('a', ROOMCASE_SHOW, "Al", ""), "walled");
+}
+
+static void a_destroyed_room_is_gone_only_for_its_side(void **state)
+{
+    (void)state;
+    create_empty_room(STORE_ALICE);
+    (void)add("w", "red", "blue");
+    assert_string_equal(act('a', ROOMCASE_DESTROY, "", ""), "");
+    assert_string_equal(act('b', ROOMCASE_SHOW, "Bo", ""), "walled");
+    assert_string_equal(act('c', ROOMCASE_SHOW, "Ca", ""), "gone");
+    remove_wall("w");
+    assert_string_equal(act('b', ROOMCASE_SHOW, "Bo", ""), "gone");
+}
+
 static void describe_west(Store__Wall *only)
 {
     Store__PeerChange c = STORE_PEER_STEP(DESCRIBE, WEST);
@@ -210,6 +275,11 @@ int main(void)
         WALL_TEST(the_sides_follow_teams_renames_and_merges),
         WALL_TEST(domains_cover_only_outside_addresses),
         WALL_TEST(a_room_goes_to_its_owner_before_its_earliest_member),
+        WALL_TEST(an_empty_room_keeps_its_side),
+        WALL_TEST(a_room_keeps_the_side_that_its_absent_owner_joins),
+        WALL_TEST(a_room_keeps_the_side_of_a_new_member),
+        WALL_TEST(a_temporary_room_goes_to_its_only_occupants),
+        WALL_TEST(a_destroyed_room_is_gone_only_for_its_side),
         WALL_TEST(the_walls_of_a_peer_share_the_limit),
         cmocka_unit_test(the_label_of_a_team_never_changes)};
     return cmocka_run_group_tests(tests, NULL, NULL);
