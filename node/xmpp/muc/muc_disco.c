@@ -18,6 +18,7 @@
 #include "proto/xmpp/muc/muc_info.h"
 #include "replication/read/read_peer.h"
 #include "replication/read/read_room.h"
+#include "replication/read/read_wall_room.h"
 #include "replication/read/routing.h"
 
 /* ---- Service ----------------------------------------------------------------------------- */
@@ -111,7 +112,8 @@ static void disco_service_items(struct xmpp_iq *iq, const struct xml_node *paylo
                       disco_note_remote, &rooms);
     int rc = 0;
     READ_EACH (read_room_page, it, xmpp_iq_view(iq), rsm.after, SIZE_MAX, &rc) {
-        if (!read_room_is_listed_for(xmpp_iq_view(iq), it.room, it.row, iq->requester))
+        if (!read_room_is_listed_for(xmpp_iq_view(iq), it.room, it.row, iq->requester) ||
+            read_wall_room_hides(xmpp_iq_view(iq), it.room, it.row, iq->requester))
             continue;
         disco_add_remote(&rooms, it.room);
         if (!disco_add_room(&rooms, it.room, it.row->config->name))
@@ -147,15 +149,19 @@ static struct span disco_subject(struct arena *arena, const Store__RoomRow *row)
  * in its request. */
 static void disco_room_info(struct xmpp_iq *iq, const Store__RoomRow *row, struct span node)
 {
+    const bool is_walled =
+        read_wall_room_hides(xmpp_iq_view(iq), address_bare(&iq->to), row, iq->requester);
     struct muc_config config;
 
     muc_iq_owner_show(row->config, &config);
+    if (is_walled)
+        config.name = config.description = config.lang = SPAN("");
     config.is_archived = read_room_archives(row, !im_worker_settings(iq->worker)->has_archive);
     const struct muc_info info = {.config = &config,
                                   .name = config.name.size ? config.name : iq->to.local,
                                   .occupant_count = row->occupant_count,
                                   .avatar_hashes = row->avatar_hashes,
-                                  .avatar_count = row->n_avatar_hashes,
+                                  .avatar_count = is_walled ? 0 : row->n_avatar_hashes,
                                   .history_max =
                                       im_worker_settings(iq->worker)->rooms_history_max,
                                   .subject = muc_iq_may_read(iq) && !muc_iq_is_excluded(iq)

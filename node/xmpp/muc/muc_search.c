@@ -13,6 +13,7 @@
 #include "proto/xmpp/muc/channel_search.h"
 #include "replication/read/read_peer.h"
 #include "replication/read/read_room.h"
+#include "replication/read/read_wall_room.h"
 #include "replication/read/routing.h"
 
 enum muc_search_type { MUC_SEARCH_ALL, MUC_SEARCH_PERSISTENT, MUC_SEARCH_AD_HOC };
@@ -66,6 +67,7 @@ static void muc_search_local(struct muc_search *s, struct span room, const Store
     const Store__RoomConfig *c = row->config;
 
     if (read_room_is_listed_for(xmpp_iq_view(s->iq), room, row, s->iq->requester) &&
+        !read_wall_room_hides(xmpp_iq_view(s->iq), room, row, s->iq->requester) &&
         s->type != (c->is_persistent ? MUC_SEARCH_AD_HOC : MUC_SEARCH_PERSISTENT))
         muc_search_offer(
             s, (struct channel_search_item){.address = room,
