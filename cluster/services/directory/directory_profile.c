@@ -11,6 +11,7 @@
 #include "replication/read/read_node.h"
 #include "replication/read/read_peer.h"
 #include "replication/read/read_privacy.h"
+#include "replication/read/read_wall.h"
 #include "replication/read/routing.h"
 
 /* ---- Access ----------------------------------------------------------------------------- */
@@ -192,4 +193,16 @@ struct span directory_profile_roster_name(const struct statedb_view *view,
         return SPAN("");
     const struct span name = profile_name(view, contact, &scratch);
     return name.size ? arena_copy(arena, name) : SPAN("");
+}
+
+struct span directory_profile_item_name(const struct statedb_view *view,
+                                        enum cluster_settings_visibility mode, struct span user,
+                                        struct span contact, const Store__RosterRow *row,
+                                        struct arena *arena)
+{
+    const bool has_subscription = row && (row->is_to || row->is_from);
+
+    if (!has_subscription && read_wall_separates(view, user, contact))
+        return SPAN("");
+    return directory_profile_roster_name(view, mode, contact, row && row->is_to, arena);
 }

@@ -63,3 +63,9 @@ struct span directory_profile_roster_name(const struct statedb_view *view,
                                           enum cluster_settings_visibility mode,
                                           struct span contact, bool is_subscribed,
                                           struct arena *arena);
+/* The same for an item of the user's roster; row may be NULL. Across a wall, only an item with
+ * a subscription has a name, because a user can add any address to the roster. */
+struct span directory_profile_item_name(const struct statedb_view *view,
+                                        enum cluster_settings_visibility mode, struct span user,
+                                        struct span contact, const Store__RosterRow *row,
+                                        struct arena *arena);

@@ -385,8 +385,9 @@ void xmpp_render_roster_item(void *arg, struct span contact, const Store__Roster
         *item =
             (struct roster_stanza_item){.jid = contact, .subscription = ROSTER_STANZA_REMOVE};
     if (row && row->is_listed && !row->name[0])
-        item->name = directory_profile_roster_name(im_view(f->im), render_roster_mode(f),
-                                                   contact, row->is_to, &arena);
+        item->name =
+            directory_profile_item_name(im_view(f->im), render_roster_mode(f),
+                                        session_user(f->session), contact, row, &arena);
     strbuf_printf(&ver, "%.*s%s", SPAN_ARG(id), f->roster_suffix ? f->roster_suffix : "");
     render_node(out, roster_stanza_push(&arena, session_info_address(f->session), id,
                                         strbuf_span(&ver), item));

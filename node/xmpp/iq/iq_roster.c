@@ -42,10 +42,11 @@ static bool roster_add_row(struct span contact, const Store__RosterRow *row, voi
     /* The row is borrowed for this call, so the strings in the reply are copied. */
     struct roster_stanza_item *item = arena_zeroed(listing->arena, sizeof(*item));
     xmpp_render_item_of_row(arena_copy(listing->arena, contact), row, item);
-    item->name = row->name[0]
-                     ? arena_copy(listing->arena, item->name)
-                     : directory_profile_roster_name(xmpp_iq_view(listing->iq), listing->mode,
-                                                     contact, row->is_to, listing->arena);
+    item->name =
+        row->name[0]
+            ? arena_copy(listing->arena, item->name)
+            : directory_profile_item_name(xmpp_iq_view(listing->iq), listing->mode,
+                                          listing->iq->requester, contact, row, listing->arena);
     for (size_t i = 0; i < item->group_count; i++)
         item->groups[i] = arena_copy(listing->arena, item->groups[i]);
     roster_stanza_add_item(listing->arena, listing->query, item);
@@ -109,13 +110,12 @@ static bool roster_is_supplied_name(const struct xmpp_iq *iq,
 {
     const struct statedb_view *view = xmpp_iq_view(iq);
     READ_OWNED Store__RosterRow *row = NULL;
-    const bool is_subscribed =
-        read_roster_item(view, iq->requester, item->jid, &row) == 1 && row->is_to;
 
+    (void)read_roster_item(view, iq->requester, item->jid, &row);
     return item->name.size > 0 &&
            span_equal(item->name,
-                      directory_profile_roster_name(view, directory_profile_roster_mode(view),
-                                                    item->jid, is_subscribed, iq->arena));
+                      directory_profile_item_name(view, directory_profile_roster_mode(view),
+                                                  iq->requester, item->jid, row, iq->arena));
 }
 
 /* The ticket is the contact, a NUL, and that of the request. A client may have removed a
