@@ -100,7 +100,7 @@ static void contact_test_party(struct contact_test *t, const char *party, const 
     READ_OWNED Store__UserRow *row = NULL;
 
     if (peer > ROUTING_FEDERATION)
-        t->answer.notice = UNCONST("a peer cluster also applies its own block lists and rooms");
+        t->answer.notice = UNCONST("a peer cluster also applies its own block lists");
     else if (peer == ROUTING_FEDERATION)
         t->answer.notice = UNCONST("the federation policy and the other server decide too");
     else if (read_user(t->view, address, &row) != 1 && read_wall_is_outside(t->view, address) &&
@@ -114,6 +114,30 @@ static void contact_test_party(struct contact_test *t, const char *party, const 
             ? read_privacy_stored_blocks(t->view, address, kind, span_text(other)) == 1
             : read_is_blocked(t->view, address, span_text(other)) == 1)
         contact_refuse(t, "%s has blocked %s", party, other);
+}
+
+/* The peer that hosts a room; NULL for any other address. room: its row here, or NULL. */
+static const Store__PeerRow *contact_room_host(struct contact_test *t,
+                                               const Store__RoomRow *room)
+{
+    const struct span to = span_text(t->answer.to);
+    const uint64_t peer = room ? room->host_peer : routing_peer(t->view, t->domain, to);
+
+    return peer > ROUTING_FEDERATION &&
+                   span_has_prefix(routing_domain(to), SPAN(READ_ROOM_SERVICE))
+               ? read_peer(t->view, peer, &t->call->arena)
+               : NULL;
+}
+
+/* Only a room's host knows its side, its bans and its members. */
+static void contact_refer_to_host(struct contact_test *t, const Store__PeerRow *host)
+{
+    CLEANUP(strbuf_done) struct strbuf text = {0};
+
+    strbuf_printf(
+        &text, "the peer %s hosts the room and decides; run there: presencectl wall test %s %s",
+        host->name, t->answer.from, t->answer.to);
+    t->answer.notice = arena_text(&t->call->arena, strbuf_span(&text));
 }
 
 void wall_test_answer(struct rpc_call *call, const Admin__TestContactRequest *request)
@@ -142,6 +166,9 @@ void wall_test_answer(struct rpc_call *call, const Admin__TestContactRequest *re
         contact_name_walls(&t, &sides, answer->to, "is in");
     contact_test_party(&t, answer->from, answer->to, READ_PRIVACY_OTHER);
     contact_test_party(&t, answer->to, answer->from, READ_PRIVACY_MESSAGE);
-    answer->is_allowed = answer->n_reasons == 0;
+    const Store__PeerRow *host = contact_room_host(&t, room);
+    if (host)
+        contact_refer_to_host(&t, host);
+    answer->is_allowed = answer->n_reasons == 0 && !host;
     rpc_call_finish(call, &answer->base);
 }

@@ -152,6 +152,10 @@ static int walls_run_test(struct cli_command *command)
         CLI_CALL(command, WallService_Test, &request, &exit_code);
     if (!answer || cli_command_print(command, answer))
         return exit_code;
+    if (!answer->is_allowed && answer->n_reasons == 0) {
+        cli_output_line("%s", answer->notice);
+        return exit_code;
+    }
     cli_output_line("%s may%s reach %s", answer->from, answer->is_allowed ? "" : " not",
                     answer->to);
     for (size_t i = 0; i < answer->n_reasons; i++)

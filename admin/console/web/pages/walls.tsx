@@ -31,6 +31,7 @@ function describe({ contactCount, contacts, roomCount, rooms, bothCount, both }:
 }
 
 function Verdict({ from, to, isAllowed, reasons, notice }: TestContactResponse) {
+  if (!isAllowed && reasons.length === 0) return <p>{notice}</p>;
   const lines = isAllowed ? [notice].filter(Boolean) : reasons;
   return (
     <>
