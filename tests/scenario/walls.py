@@ -29,7 +29,10 @@ from wire import CLIENT, MAM, SM, show
 
 PAGE = "operate/walls.md#"
 REFUSED = ("policy-violation", FORBIDDEN)
+DISCO = "http://jabber.org/protocol/disco"
 PUBSUB = "http://jabber.org/protocol/pubsub"
+RETRACT = "urn:xmpp:message-retract:1"
+STANZA_ID = "{urn:xmpp:sid:0}stanza-id"
 
 
 @functools.cache
@@ -208,7 +211,8 @@ def published_items_stay_on_their_side():
         expect(answer.get("type") == "result", show(answer))
 
     items = f"<items node='{desk.mark}'/>"
-    ask(desk.trader, f"<create node='{desk.mark}'/>")
+    options = {"FORM_TYPE": f"{PUBSUB}#node_config", "pubsub#send_last_published_item": "on_sub"}
+    ask(desk.trader, f"<create node='{desk.mark}'/><configure>{occupant.form(options)}</configure>")
     for person in (desk.analyst, desk.clerk):
         ask(person, f"<subscribe node='{desk.mark}' jid='{person.bare}'/>")
     with desk.wall():
@@ -217,6 +221,12 @@ def published_items_stay_on_their_side():
         desk.clerk.wait("the item", lambda: desk.clerk.has_text("secret"))
         expect(ask(desk.analyst, items, "get").get("type") == "result")
         expect(condition(ask(desk.analyst, items, "get", desk.trader.bare)) == REFUSED[0])
+        ask(desk.analyst, f"<subscribe node='{desk.mark}' jid='{desk.analyst.jid}'/>")
+        listed = f"<query xmlns='{DISCO}#items' node='{desk.mark}'/>"
+        expect(desk.analyst.ask(listed, to=service).get("type") == "result")
+        publish(desk.trader, "secret2")
+        ask(desk.trader, f"<retract node='{desk.mark}' notify='1'><item id='secret2'/></retract>")
+        desk.clerk.wait("the retraction", lambda: desk.clerk.has_text("retract"))
         desk.flush(desk.trader, desk.analyst)
         expect(not desk.analyst.has_text("secret"))
     expect("secret" in show(ask(desk.analyst, items, "get")))
@@ -245,7 +255,7 @@ def a_room_stays_with_the_side_of_its_owner():
             condition(occupant.administrate(analyst, room, "nick='Clerk' role='none'"))
             == REFUSED[0]
         )
-        analyst.ask("<query xmlns='http://jabber.org/protocol/disco#info'/>", to=room)
+        analyst.ask(f"<query xmlns='{DISCO}#info'/>", to=room)
         analyst.ask("<inbox xmlns='urn:xmpp:inbox:1'/>")
         expect(room_archive(analyst, room) == ["before"] and not analyst.has_text("secret"))
         expect(analyst.bare in occupant.listed(trader, room, "affiliation='admin'"))
@@ -257,6 +267,69 @@ def a_room_stays_with_the_side_of_its_owner():
         expect(occupant.enter(analyst, room, "Analyst").error == REFUSED[0])
     expect(occupant.item(occupant.entered(analyst, room, "Analyst").me)["affiliation"] == "admin")
     expect("secret" in room_archive(analyst, room))
+
+
+@case
+def a_room_shows_the_other_side_no_later_text():
+    for desk in (Desk(), Desk(east(), west())):
+        trader, analyst = desk.trader, desk.analyst
+        room = occupant.create(trader, "Trader", persistentroom="1", publicroom="0")
+        occupant.administrate(trader, room, f"jid='{analyst.bare}' affiliation='member'")
+        east().ctl("room", "update", room, "--team", desk.analysts)
+        wait_drained(east())
+        occupant.entered(analyst, room, "Analyst")
+        ids = []
+        for text in ("moderated", "retracted"):
+            occupant.say(trader, room, text)
+            ids.append(occupant.hear(trader, room, text)[0].find(STANZA_ID).get("id"))
+        with desk.wall():
+            desk.expect_separated()
+            moderate = f"<moderate xmlns='urn:xmpp:message-moderate:1' id='{ids[0]}'>"
+            reason = f"<retract xmlns='{RETRACT}'/><reason>secret</reason></moderate>"
+            trader.ask(moderate + reason, "set", room)
+            trader.send(
+                f"<message to='{room}' type='groupchat' id='secret'>"
+                f"<retract xmlns='{RETRACT}' id='{ids[1]}'/></message>"
+            )
+            occupant.configure(trader, room, roomname="secret", roomdesc="secret")
+            expect(room_archive(analyst, room) == [None, None] and analyst.has_text(RETRACT))
+            search = occupant.form({"FORM_TYPE": "urn:xmpp:mam:2", "with": f"{room}/Trader"})
+            analyst.ask(f"<query xmlns='urn:xmpp:mam:2'>{search}</query>", "set", room)
+            analyst.ask(f"<query xmlns='{DISCO}#info'/>", to=room)
+            analyst.ask(f"<query xmlns='{DISCO}#items'/>", to=occupant.SERVICE)
+            analyst.ask("<inbox xmlns='urn:xmpp:inbox:1'/>")
+            destroy = "<destroy jid='secret@a.test'><reason>secret</reason></destroy>"
+            trader.ask(f"<query xmlns='{occupant.MUC}#owner'>{destroy}</query>", "set", room)
+            wait_drained(east())
+            expect(occupant.enter(analyst, room, "Analyst").error == REFUSED[0])
+            expect(not analyst.has_text("secret"), *map(show, analyst.got))
+
+
+@case
+def a_temporary_room_stays_with_its_occupants():
+    desk = Desk()
+    room = occupant.create(desk.trader, "Trader", persistentroom="0")
+    occupant.entered(desk.analyst, room, "Analyst")
+    desk.trader.send(f"<presence to='{room}/Trader' type='unavailable'/>")
+    occupant.told(desk.analyst, room, "Trader", "unavailable")
+    with desk.wall() as added:
+        expect(f"{room}: stays with the team {desk.analysts}, and excludes 1" in added.stdout)
+        post(desk.analyst, room, "still here")
+
+
+@case
+def a_new_contact_across_a_wall_has_no_name():
+    desk = Desk()
+    colleague = desk.hire("colleague", east(), desk.analysts)
+    east().ctl("user", "update", desk.trader.name, "--last-name", "Secret")
+    item = f"<query xmlns='jabber:iq:roster'><item jid='{desk.trader.bare}'/></query>"
+    roster(colleague)
+    with desk.wall():
+        colleague.ask(item, "set")
+        colleague.wait("the roster push", lambda: colleague.has_text(desk.trader.bare))
+        expect(desk.trader.bare in roster(colleague) and not colleague.has_text("Secret"))
+        expect(roster(desk.analyst)[desk.trader.bare].get("name") == "Secret")
+    expect(roster(colleague)[desk.trader.bare].get("name") == "Secret")
 
 
 @case
@@ -336,6 +409,10 @@ def peers_enforce_a_wall_and_keep_a_moved_user_behind_it():
         desk.expect_separated()
         desk.trader.wait("the removal", lambda: f"{room}/Trader" not in desk.trader.sees)
         expect(occupant.enter(desk.trader, room, "Trader").error == REFUSED[0])
+        asked = east().ctl("wall", "test", desk.trader.name, room).stdout
+        expect(asked.startswith("the peer west hosts the room and decides"), asked)
+        answered = west().ctl(*asked.partition("presencectl ")[2].split()).stdout
+        expect("may not reach" in answered and "the room belongs to" in answered, answered)
         expect(desk.trader.search_uds(desk.mark) == ({desk.trader.bare, desk.clerk.bare}, 2))
         expect(
             "peer east" in west().ctl("wall", "remove", desk.mark, "--yes", may_fail=True).stderr
