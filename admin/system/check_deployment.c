@@ -48,21 +48,30 @@ static void deployment_check_template(struct deployment *d, const Admin__LdapDir
     check_report_note(d->report, "deployment.template", fix.data, text.data);
 }
 
+/* Where the web client can log in with this registration, or NULL. A public URL needs no
+ * registered URI. */
+static const char *deployment_client_url(const struct deployment *d,
+                                         const Admin__OauthClient *client)
+{
+    if (d->is_central && d->public_url[0])
+        return d->public_url;
+    for (size_t i = 0; i < client->n_redirect_uris; i++)
+        if (span_has_suffix(span_text(client->redirect_uris[i]), SPAN(DEPLOYMENT_CHAT_PATH)))
+            return client->redirect_uris[i];
+    return NULL;
+}
+
 /* Returns why the web client cannot log in with this registration, or NULL. */
 static const char *deployment_client_problem(const struct deployment *d,
                                              const Admin__OauthClient *client)
 {
-    bool has_uri = d->is_central && d->public_url[0]; /* it needs no registered URI */
-
-    for (size_t i = 0; i < client->n_redirect_uris; i++)
-        has_uri |=
-            span_has_suffix(span_text(client->redirect_uris[i]), SPAN(DEPLOYMENT_CHAT_PATH));
     if (client->confidential)
         return "the OAuth client " OAUTH_KEYS_WEB_CLIENT
                " has a secret, which the web client cannot send";
-    return has_uri ? NULL
-                   : "no redirect URI of the OAuth client " OAUTH_KEYS_WEB_CLIENT
-                     " ends in " DEPLOYMENT_CHAT_PATH;
+    return deployment_client_url(d, client)
+               ? NULL
+               : "no redirect URI of the OAuth client " OAUTH_KEYS_WEB_CLIENT
+                 " ends in " DEPLOYMENT_CHAT_PATH;
 }
 
 static void deployment_check_oauth_client(struct deployment *d)
@@ -83,7 +92,8 @@ static void deployment_check_oauth_client(struct deployment *d)
                           problem);
     else
         check_report_add(d->report, "deployment.oauth_client", CHECK_REPORT_PASS, NULL,
-                         "the web client is registered for OAuth");
+                         "the web client is registered for OAuth, if users open it at %s",
+                         deployment_client_url(d, client));
 }
 
 /* The console takes the URL from the end of the finding. */

@@ -88,6 +88,10 @@ def replaces(text: str) -> str:
     return f"<replace xmlns='urn:xmpp:message-correct:0' id='{text}'/>"
 
 
+def retracts(stanza_id: str) -> str:
+    return f"<retract xmlns='urn:xmpp:message-retract:1' id='{stanza_id}'/>"
+
+
 def act(page: Any, text: str, item: str) -> None:
     chat.act_on(page, text, "More")
     page.click(f"[role=menuitem]:text-is('{item}')")
@@ -192,6 +196,87 @@ def pins_saved_messages_and_files_follow_the_archive() -> None:
         page.press("dialog", "Remove")
         page.see("dialog .empty", "No saved messages")
     writer.leave()
+
+
+@case
+def changes_of_messages_that_are_not_loaded_reach_the_lists() -> None:
+    reader, _ = users("late", "editor")
+    editor = signed_in(node(), "editor")
+    room = room_with(editor, "Changes", reader)
+    url = f"https://{node().address}:5443/upload/{'a' * 32}/secret.txt"
+    file = post(editor, room, url, f"<x xmlns='jabber:x:oob'><url>{url}</url></x>")
+    post(editor, room, "code 1111")
+    secret = post(editor, room, "a secret")
+    with page_of("late") as page:
+        chat.open_listed(page, room)
+        for text in ("code 1111", "a secret"):
+            act(page, text, "Pin")
+        post(editor, room, "code 2222", replaces("code 1111"))
+        for number in range(60):
+            post(editor, room, f"line {number}")
+            post(editor, room, f"line {number}, edited", replaces(f"line {number}"))
+        wait_for("the end", lambda: page.evaluate(chat.TO_END) or not page.texts(".unread"), 60)
+        page.reload()
+        page.click(chat.button("2 pinned messages"))
+        page.see("#panel .excerpt", "code 2222")
+        page.see("#panel .excerpt", "a secret")
+        post(editor, room, "first withdrawal", retracts(secret))
+        page.gone("#panel .excerpt", "a secret")
+        post(editor, room, "code 3333", replaces("code 1111"))
+        page.see("#panel .excerpt", "code 3333")
+        chat.choose(page, MORE, "Files")
+        page.see("#file-list .file", "secret")
+        post(editor, room, "second withdrawal", retracts(file))
+        page.gone("#file-list .file", "")
+    editor.leave()
+
+
+@case
+def typed_text_is_lost_only_on_request_or_with_the_login() -> None:
+    member, _ = users("typist", "keeper")
+    keeper = signed_in(node(), "keeper")
+    room = room_with(keeper, "Drafts", member, private=1)
+    url = chat.url(node().address)
+    with browser().open_url(url) as page:
+        chat.log_in(page, "typist", PASSWORD.format("typist"), stays=True)
+        chat.open_listed(page, room)
+        salary = post(keeper, room, "the salary")
+        chat.say(page, "first words")
+        chat.act_on(page, "first words", "Edit")
+        page.type("#composer", "better words")
+        chat.act_on(page, "the salary", "Reply")
+        page.press("dialog", "Cancel")
+        expect(page.evaluate(TEXT) == "better words", page.evaluate(TEXT))
+        chat.act_on(page, "the salary", "Reply")
+        page.press("dialog", "Discard")
+        page.see(".context", "the salary")
+        page.type("#composer", "my answer")
+        post(keeper, room, "withdrawal", retracts(salary))
+        page.gone(".context", "")
+        page.click(chat.button("Send"))
+        keeper.wait_message("my answer", 60)
+
+        page.type("#composer", "a long draft")
+        occupant.administrate(keeper, room, f"affiliation='none' jid='{member}'")
+        for action in (lambda: None, page.reload):
+            action()
+            page.see(".held-draft", "Discard")
+            held = page.evaluate("document.querySelector('.held-draft textarea').value")
+            expect(held == "a long draft", held)
+        chat.look_in_language(page, "held-draft")
+        page.press(".held-draft", "Discard")
+        page.gone(".held-draft", "")
+
+        chat.open_chat(page, f"keeper@{DOMAIN}")
+        page.type("#composer", "a private draft")
+        tab = page.new_tab(url)
+        tab.see(chat.READY, "")
+        page.visit(url + "site.json")
+        chat.log_out(tab)
+        page.visit(url)
+        page.see("#address", "")
+        expect("private" not in json.dumps(chat.stored(page)), chat.stored(page))
+    keeper.leave()
 
 
 @case

@@ -34,7 +34,8 @@ struct mam_search {
     struct read_archive_query bounds;
     struct word_match words;
     struct span sender, nick;
-    bool is_mentions_only, is_files_only;
+    const char *tag; /* a stored text has no "<", so it cannot match */
+    bool is_mentions_only;
     struct room_mention_edits edits;
     uint64_t scan_max;
     struct read_address_periods addresses; /* of the sender */
@@ -61,14 +62,13 @@ static bool mam_search_is_sender(const struct mam_search *s, const struct read_a
 
 static bool mam_search_visit(const struct read_archive_row *row, void *arg)
 {
-    static const char oob[] = "<x xmlns='jabber:x:oob'>"; /* a text has no "<" */
     struct mam_search *s = arg;
     const Store__MessageRow *m = row->message;
 
     if ((s->sender.size == 0 || mam_search_is_sender(s, row)) &&
         (s->nick.size == 0 || (m->room && span_is(s->nick, m->room->nick))) &&
-        (!s->is_files_only ||
-         (m->body.len && memmem(m->body.data, m->body.len, oob, sizeof(oob) - 1))) &&
+        (!s->tag ||
+         (m->body.len && memmem(m->body.data, m->body.len, s->tag, strlen(s->tag)))) &&
         (!s->is_mentions_only ||
          conversation_scan_is_mention(row, &s->page.mentioned,
                                       s->bounds.is_backwards ? &s->edits : NULL)) &&
@@ -219,7 +219,7 @@ void mam_search_start(struct xmpp_iq *iq, const struct mam_page *page,
                                               .user = mam_search_copy(s, page->mentioned.user),
                                               .nick = mam_search_copy(s, page->mentioned.nick),
                                               .name = mam_search_copy(s, page->mentioned.name)};
-    s->is_files_only = filter->is_files_only;
+    s->tag = filter->tag;
     s->is_mentions_only = filter->is_mentions_only;
     s->scan_max = filter->scan_max;
     if (filter->words.size > 0 && word_match_parse(filter->words, &s->arena, &s->words) < 0) {

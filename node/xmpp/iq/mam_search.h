@@ -16,7 +16,7 @@ struct mam_search_filter { /* an empty one matches every message */
     struct span sender;    /* bare JID */
     struct span nick;      /* in a room */
     bool is_mentions_only; /* of the page's user */
-    bool is_files_only;    /* messages with a link of XEP-0066 */
+    const char *tag;       /* a static start tag that the message must have, or NULL */
     uint64_t scan_max;     /* ends the scan like the time limit; 0: no limit */
 };
 

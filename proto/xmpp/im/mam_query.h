@@ -30,8 +30,9 @@ struct mam_query {
     /* <mentions/>: the results say whether they mention the requester under this nickname. */
     struct span nick; /* empty when absent */
     bool is_mentions_only;
-    bool is_files_only; /* <files/> */
-    uint64_t scan_max;  /* <scan/>: messages that a search examines; 0: no limit */
+    /* For <files/> and <corrections/>: the start tag that a stored message must have. */
+    const char *tag;
+    uint64_t scan_max; /* <scan/>: messages that a search examines; 0: no limit */
 };
 
 /* Reads the `<query/>` of an IQ set. Returns 0, or ERR_PROTOCOL and the condition to answer. */

@@ -130,18 +130,41 @@ static void mention_read_references(struct mention_text *text, struct mention_bo
     text->addresses = addresses;
 }
 
-static void mention_blank_links_and_quotes(struct span body, char *words)
+/* The size of the preformatted block that begins the text. It may lack its last line. */
+static size_t mention_block_size(struct span text)
 {
-    bool is_quote = false, is_link = false;
+    for (size_t at = 0; at < text.size; at++)
+        if (span_has_prefix(span_from(text, at), SPAN("\n```\n")))
+            return at + strlen("\n```");
+    return text.size;
+}
 
-    for (size_t at = 0; at < body.size; at++) {
-        const unsigned char c = (unsigned char)body.ptr[at];
-        is_quote =
-            c != '\n' && (is_quote || (c == '>' && (at == 0 || body.ptr[at - 1] == '\n')));
-        is_link = c > ' ' && c < 0x80 &&
-                  (is_link || span_has_prefix(span_from(body, at), SPAN("://")));
-        if (is_quote || is_link)
-            words[at] = ' ';
+/* The size of the code, quotation (XEP-0393) or rest of a link that begins the text, or 0. */
+static size_t mention_foreign_size(struct span text, bool is_line_start)
+{
+    size_t size = 0;
+
+    if (is_line_start && span_has_prefix(text, SPAN("```")))
+        return mention_block_size(text);
+    if (is_line_start && text.ptr[0] == '>')
+        return span_index(text, '\n');
+    if (text.ptr[0] == '`') {
+        for (size = 1; size < text.size && text.ptr[size] != '`' && text.ptr[size] != '\n';)
+            size++;
+        return size > 1 && size < text.size && text.ptr[size] == '`' ? size + 1 : 0;
+    }
+    if (span_has_prefix(text, SPAN("://")))
+        while (size < text.size && (uint8_t)text.ptr[size] > ' ' &&
+               (uint8_t)text.ptr[size] < 0x80)
+            size++;
+    return size;
+}
+
+static void mention_blank_foreign(struct span body, char *words)
+{
+    for (size_t at = 0, size = 0; at < body.size; at += size ? size : 1) {
+        size = mention_foreign_size(span_from(body, at), at == 0 || body.ptr[at - 1] == '\n');
+        memset(words + at, ' ', size);
     }
 }
 
@@ -156,7 +179,7 @@ struct mention_text mention_read(const struct xml_node *message, struct arena *a
     struct mention_text text = {.message = message, .words = span_of(words, body.size)};
     struct mention_body blanked = {.text = body, .words = words};
 
-    mention_blank_links_and_quotes(body, words);
+    mention_blank_foreign(body, words);
     while (n && !span_is(xml_node_attr(n, "for"), MENTION_NS_REPLY))
         n = xml_node_next(n, "fallback", MENTION_NS_FALLBACK);
     if (n && xml_node_child(n, "body", MENTION_NS_FALLBACK))

@@ -9,7 +9,7 @@ enum { MENTION_TEXT_MAX = 64 * 1024 }; /* bytes of a body that are searched */
 
 struct mention_text {
     const struct xml_node *message;
-    struct span words; /* the body without links, quotations and the spans of references */
+    struct span words;            /* the body without links, quotations, code and references */
     const struct span *addresses; /* of the references */
     size_t address_count;
     struct span reply_id, reply_to;

@@ -129,13 +129,13 @@ export class Session {
 
   /** Returns whether the change has succeeded. If not, both descriptions are as before. */
   private async attempt(change: () => Promise<void>): Promise<boolean> {
-    const before = structuredClone(this.remote);
+    const [before, { video }] = [structuredClone(this.remote), this.received];
     try {
       await change();
       return true;
     } catch (error) {
       console.warn("A change of the call was undone:", error);
-      this.remote = before;
+      [this.remote, this.received.video] = [before, video];
       if (this.connection.signalingState !== "stable")
         await this.connection
           .setLocalDescription({ type: "rollback" })
@@ -216,7 +216,7 @@ export class Session {
   private sendCredentials(): void {
     this.send(
       "transport-info",
-      this.localContents().map((content) => ({
+      this.localContents(this.remote.filter(isActive).map(nameOf)).map((content) => ({
         ...content,
         children: all(content, "transport"),
       })),
@@ -249,12 +249,13 @@ export class Session {
   }
 
   private transceiver(media: Media): RTCRtpTransceiver | undefined {
-    return this.connection
+    const usable = this.connection
       .getTransceivers()
-      .find(
+      .filter(
         ({ receiver, direction, currentDirection }) =>
           receiver.track.kind === media && ![direction, currentDirection].includes("stopped"),
       );
+    return usable.find(({ mid }) => mid !== null) ?? usable[0];
   }
 
   /** While an offer is open, this waits for the call that follows the answer. */
@@ -290,8 +291,11 @@ export class Session {
   }
 
   private async addVideo(track: MediaStreamTrack): Promise<void> {
-    this.transceiver("video")?.stop(); // what a failed attempt has left
-    const added = this.connection.addTransceiver(track, { streams: [this.stream] });
+    // A withdrawn offer leaves its transceiver. Chromium would give even a stopped one the new section.
+    const added =
+      this.transceiver("video") ??
+      this.connection.addTransceiver("video", { streams: [this.stream] });
+    await added.sender.replaceTrack(track);
     await this.connection.setLocalDescription();
     const name = (this.adding = added.mid!);
     const refused = () =>
@@ -305,7 +309,6 @@ export class Session {
     this.adding = undefined;
     if (this.connection.signalingState !== "stable")
       await this.connection.setLocalDescription({ type: "rollback" });
-    this.transceiver("video")?.stop();
     if (isRefused) this.listener.videoRefused();
   }
 
@@ -453,7 +456,7 @@ export class Session {
     for (const ufrag of replaced) this.formerUfrags.add(ufrag);
     await this.withdrawVideo(false);
     const isOffer = this.connection.signalingState === "stable";
-    await this.applyRemote(isOffer ? "offer" : "answer");
+    await (isOffer ? this.applyRemote("offer") : this.applyAnswer([]));
     if (isOffer) this.sendCredentials();
     await this.applyTracks();
   }

@@ -14,8 +14,9 @@ const SENTENCE = new RegExp(
   [
     String.raw`[\u3001\u3002\u3008-\u301f\uff01-\uff0f\uff1a-\uff20\uff5b-\uff65…“”‘’]`,
     // The script changes, unless the address goes on, as in "/Q4예산.pdf".
-    String.raw`(?<=[a-zA-Z0-9)])${CJK}(?!${CJK}{0,100}[./_-][a-zA-Z0-9])`,
-    String.raw`(?<=/)(?:を|(?:[을를은는이가에로]|에서|으로)(?!${CJK}))`,
+    String.raw`(?<=[a-zA-Z0-9)])${CJK}(?!${CJK}{0,100}[./_&=#-][a-zA-Z0-9])`,
+    String.raw`(?<=://[a-zA-Z0-9.-]{0,252}[a-zA-Z0-9])${CJK}(?=${CJK}{0,100}/)`,
+    String.raw`(?<=/)(?:を|です|입니다|(?:[을를은는이가]|(?:에서?|으?로)[는도]?)(?!${CJK}))`,
     String.raw`${CJK}(?=https?://|www\.|[\w.+-]{1,64}@)`,
   ].join("|"),
   "gu",

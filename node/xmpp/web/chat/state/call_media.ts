@@ -97,7 +97,6 @@ export function ring(isIncoming: boolean): () => void {
   const stop = new AbortController();
   const play = async () => {
     const context = new AudioContext();
-    stop.signal.onabort = () => void context.close();
     while (!stop.signal.aborted) {
       for (const [index, frequency] of (isIncoming ? [659, 880, 659, 880] : [425]).entries()) {
         const start = context.currentTime + index * 0.22;
@@ -110,8 +109,11 @@ export function ring(isIncoming: boolean): () => void {
         tone.start(start);
         tone.stop(start + 1.3);
       }
-      await new Promise((resolve) => setTimeout(resolve, RING_PERIOD_MS));
+      await new Promise((resolve) =>
+        setTimeout((stop.signal.onabort = resolve), RING_PERIOD_MS),
+      );
     }
+    await context.close();
   };
   if (mayPlay()) navigator.locks.request("ring", { signal: stop.signal }, play).catch(() => {});
   return () => stop.abort();

@@ -15,7 +15,7 @@ import { changed } from "./store";
 const PINS = "urn:presenced:pins:0";
 const SAVED = "urn:presenced:saved:0";
 const SAVED_MAX = 200;
-const EDIT_WITHIN = 50; // later messages of the author
+const EDITS_PAGE = 50;
 
 export interface Entry extends Address {
   id: string;
@@ -74,16 +74,22 @@ async function readNewestText(entry: Entry, item: Item): Promise<string | undefi
   const fields = {
     with: isRoom ? "" : entry.jid,
     [`{${NS.mamExtension}}from`]: item.jid ?? (isRoom ? `${entry.jid}/${item.nick}` : ""),
+    "after-id": entry.id,
   };
-  const { results } = await insist(() =>
-    query(isRoom ? entry.jid : me, fields, { after: entry.id }, EDIT_WITHIN),
-  );
-  return results
-    .map((result) => parseResult(result, entry))
-    .findLast(
-      ({ kind, target, author }) =>
-        kind === "correction" && target === item.id && author === item.author,
-    )?.body;
+  const only = [stx`<corrections xmlns="${NS.mamExtension}"/>`];
+  for (let before = ""; ;) {
+    const { results, isComplete, first } = await insist(() =>
+      query(isRoom ? entry.jid : me, fields, { before }, EDITS_PAGE, only),
+    );
+    const newest = results
+      .map((result) => parseResult(result, entry))
+      .findLast(
+        ({ kind, target, author }) =>
+          kind === "correction" && target === item.id && author === item.author,
+      );
+    if (newest || isComplete || !first) return newest?.body;
+    before = first;
+  }
 }
 
 /** Undefined if the message is gone, or the user may no longer read it. */

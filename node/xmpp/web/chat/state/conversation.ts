@@ -4,7 +4,7 @@ import { t } from "../i18n";
 import { Counter } from "../model/counter";
 import { type Item, ME } from "../model/item";
 import { bare, localOf, resourceOf } from "../model/jid";
-import type { Named } from "../model/mentions";
+import type { Chosen } from "../model/mentions";
 import { type Page, Timeline } from "../model/timeline";
 import { readPage } from "./archive";
 import { explain, hasCondition, me, sessionNumber } from "./client";
@@ -19,8 +19,7 @@ const ORIGINAL_MAX = 200; // messages before a correction, among which its origi
 
 export interface Writing {
   text: string;
-  /** Those whom the user has chosen after an "@", in that order, since two people can have one name. */
-  mentioned: Named[];
+  mentioned: Chosen[];
 }
 
 export interface Draft extends Writing {
@@ -76,6 +75,8 @@ export class Conversation implements Address, Options {
   hasJumped = false;
   /** Counts the mentions in the live stream. */
   mentionArrivals = 0;
+  /** Counts the edits and withdrawals in the live stream, also of messages that are not loaded. */
+  revisions = 0;
   /** The stanza ID that a search result leads to. */
   target?: string;
   /** Why the archive could not be read. */

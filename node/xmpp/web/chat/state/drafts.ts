@@ -2,8 +2,9 @@
 // What the user has written and the server does not have: drafts, edits, replies and unsent messages. They
 // are in sessionStorage under the login's ID, so they outlast a reload, and end with the tab or the login.
 import { load, save } from "../connection/account";
-import type { Message } from "../model/fold";
+import { type Message, referenceOf } from "../model/fold";
 import type { Item } from "../model/item";
+import { locateChosen } from "../model/mentions";
 import { type Conversation, conversationOf, conversations, type Draft } from "./conversation";
 import { uploads } from "./files";
 import { type Kept, keptOf, restore, unsent } from "./outbox";
@@ -23,6 +24,12 @@ export function hasDraft({
   draft: { text, files, lostFiles, replyTo, edit },
 }: Conversation): boolean {
   return Boolean(text.trim() || files.length > 0 || lostFiles.length > 0 || replyTo || edit);
+}
+
+export function discardDraft(conversation: Conversation): void {
+  conversation.draft = { text: "", files: [], lostFiles: [], mentioned: [] };
+  saveDrafts();
+  changedNow();
 }
 
 export function conversationsWithWork(): Set<Conversation> {
@@ -53,10 +60,15 @@ function saveNow(): void {
 
 export const saveDrafts = batched(SAVE_MS, saveNow);
 
-export function restoreDrafts(loginId: string): void {
-  key = PREFIX + loginId;
+/** Another tab may have ended their login while this page was not loaded. */
+export function forgetOtherDrafts(): void {
   for (const other of Object.keys(sessionStorage))
     if (other.startsWith(PREFIX) && other !== key) sessionStorage.removeItem(other);
+}
+
+export function restoreDrafts(loginId: string): void {
+  key = PREFIX + loginId;
+  forgetOtherDrafts();
   for (const stored of load<Stored[]>(key) ?? []) {
     const conversation = Object.assign(conversationOf(stored), { draft: stored.draft });
     for (const kept of stored.unsent) restore(conversation, kept);
@@ -69,6 +81,23 @@ export function forgetDrafts(): void {
   key = "";
 }
 
+/** A reply would quote the withdrawn text. The typed text stays. */
+export function dropWithdrawnReply({ draft, room, timeline }: Conversation, live?: Item): void {
+  const { replyTo } = draft;
+  if (!replyTo) return;
+  const id = referenceOf(replyTo, room !== undefined);
+  const isRetracted =
+    live?.kind === "retraction" &&
+    live.target === id &&
+    (live.isModerated || live.author === replyTo.author);
+  const isTombstone = (one: Message) =>
+    one.kind === "tombstone" &&
+    (one.stanzaId ? one.stanzaId === replyTo.stanzaId : one.id === replyTo.id);
+  if (!isRetracted && !timeline.messages.some(isTombstone)) return;
+  draft.replyTo = undefined;
+  saveDrafts();
+}
+
 /** Starts a reply or an edit in the message field. */
 export function beginWriting(
   { draft }: Conversation,
@@ -77,8 +106,9 @@ export function beginWriting(
 ): void {
   const { original, body, mentions = [], stanzaId } = from;
   const message: Item = { ...original, body, stanzaId };
-  const mentioned = mentions.map(({ jid, text }) => ({ jid, name: text.slice(1) }));
-  if (mode === "edit") draft.edit = { message, text: body, mentioned };
+  const people = mentions.map(({ jid, text }) => ({ jid, name: text.slice(1) }));
+  if (mode === "edit")
+    draft.edit = { message, text: body, mentioned: locateChosen(body, people) };
   else Object.assign(draft, { replyTo: message, edit: undefined });
   view.focusRequests++;
   changedNow();

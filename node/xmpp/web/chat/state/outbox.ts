@@ -6,7 +6,7 @@ import { locale, t } from "../i18n";
 import { type Message, referenceOf } from "../model/fold";
 import { type Item, ME, type SharedFile } from "../model/item";
 import { bare, domainOf } from "../model/jid";
-import { codePoints, findMentions, type Named } from "../model/mentions";
+import { type Chosen, codePoints, findMentions, type Named } from "../model/mentions";
 import { plain } from "../model/styling";
 import { readPage } from "./archive";
 import {
@@ -304,7 +304,7 @@ export interface TextOptions {
   /** Those whom "@Name" may mean. */
   people?: Named[];
   /** Those among them whom the user has picked. */
-  chosen?: Named[];
+  chosen?: Chosen[];
   replyTo?: Item;
   corrects?: Item;
 }

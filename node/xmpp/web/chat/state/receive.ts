@@ -17,6 +17,7 @@ import {
   StanzaError,
 } from "./client";
 import { type Conversation, conversationOf, conversations } from "./conversation";
+import { dropWithdrawnReply } from "./drafts";
 import { check, list, refresh } from "./inbox";
 import { enter, receiveBookmarks, receiveInvitation, rejoinLater } from "./membership";
 import { findMention } from "./mentions";
@@ -152,6 +153,8 @@ function receiveItem(
 ): void {
   const decided = findMention(conversation, item);
   if (item.kind === "correction") void alertEdit(conversation, item, decided);
+  if (["correction", "retraction"].includes(item.kind)) conversation.revisions++;
+  dropWithdrawnReply(conversation, item);
   if (!record(conversation, item) || item.author === ME || item.call) return;
   if (!isCarbon && child(message, "request", NS.receipts)) sendReceipt(conversation, item);
   if (!child(message, "delay") || conversation.kind === "announcement")

@@ -1,7 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 // This session's place in each room (XEP-0045): joining, the occupants and the subject.
 import { site } from "../connection/site";
-import { attribute, child, children, formValue, NS, stx, textOf } from "../connection/xml";
+import {
+  attribute,
+  child,
+  children,
+  formValue,
+  isTrue,
+  NS,
+  stx,
+  textOf,
+} from "../connection/xml";
 import { t } from "../i18n";
 import { bare, domainOf, localOf, resourceOf } from "../model/jid";
 import { explain, iq, me, NoAnswer, send, StanzaError } from "./client";
@@ -25,6 +34,7 @@ export interface RoomInfo {
   name: string;
   description: string;
   photo: string;
+  isSubjectFree: boolean;
   features: Set<string>;
 }
 
@@ -101,6 +111,7 @@ export async function readInfo(jid: string): Promise<RoomInfo> {
     name: attribute(child(query, "identity"), "name"),
     description: formValue(details, "muc#roominfo_description"),
     photo: formValue(details, "muc#roominfo_avatarhash"),
+    isSubjectFree: isTrue(formValue(details, "muc#roominfo_subjectmod")),
     features: new Set(children(query, "feature").map((feature) => attribute(feature, "var"))),
   };
 }

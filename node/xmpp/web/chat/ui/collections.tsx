@@ -23,7 +23,7 @@ import { Empty, IconButton, ListEnd, Loading, Problem, useRequest } from "./widg
 
 const ROWS = 10; // each costs two requests
 
-/** For the menu of a message. mayWrite: only participants can pin. */
+/** For the menu of a message. Pinning needs the right to change the topic. */
 export function collectionItems(
   { jid, kind, room }: Conversation,
   id: string,
@@ -32,7 +32,8 @@ export function collectionItems(
   const isPinned = room?.pins.includes(id);
   return [
     mayWrite &&
-      room?.isLocal && {
+      room?.isLocal &&
+      (room.info?.isSubjectFree || room.self?.role === "moderator") && {
         label: isPinned ? t("Unpin") : t("Pin"),
         icon: isPinned ? PinOff : Pin,
         action: () => report(setPinned(room, id, !isPinned)),
@@ -61,13 +62,11 @@ interface ListProps {
 }
 
 function Row({ entry, verb, remove, opening, conversation }: ListProps & { entry: Entry }) {
-  // The page may have the message's edit or withdrawal.
-  const shown = conversationOf(entry).timeline.messages.find(
-    ({ stanzaId }) => stanzaId === entry.id,
-  );
-  const { data, problem, isLoading } = useRequest(`${shown?.kind} ${shown?.body}`, () =>
-    readEntry(entry),
-  );
+  // The user's own changes in a chat are only in the timeline.
+  const { timeline, revisions } = conversationOf(entry);
+  const shown = timeline.messages.find(({ stanzaId }) => stanzaId === entry.id);
+  const key = [shown?.kind, shown?.body, revisions, sessionNumber].join();
+  const { data, problem, isLoading } = useRequest(key, () => readEntry(entry));
   const open = () => {
     opening();
     openConversation(entry, data!.item);
@@ -162,7 +161,7 @@ export function FilesPanel({ conversation }: { conversation: Conversation }) {
   const withdrawn = messages.filter(({ kind }) => kind === "tombstone").length;
   const search = useMemo(
     () => new Search({ conversation, isForFiles: true }),
-    [newest, withdrawn, sessionNumber],
+    [newest, withdrawn, conversation.revisions, sessionNumber],
   );
   return (
     <div class="scroller">

@@ -70,7 +70,7 @@ function groupOffers(room: Room, typed: string): Offer[] {
   if (!room.hasFreeMentions && room.self?.role !== "moderator") return [];
   return [
     ["all", t("Everybody in the room")],
-    ["here", t("Those who are online")],
+    ["here", t("Those who are in the room now")],
     ...room.teams.map((team) => [team, t("Team")]),
   ]
     .filter(([name]) => room.isLocal && matches(name!, typed))
@@ -130,8 +130,9 @@ export function useCompletion(
     : mentions.sort((a, b) => Number(b.text === `@${name} `) - Number(a.text === `@${name} `));
   const { active, option, onKeyDown } = useOptions(typed, offers.length, (index) => {
     const offer = offers[index]!;
-    if (offer.person) (draft.edit ?? draft).mentioned.push(offer.person);
     insert(offer.text, typed.length + 1);
+    const at = field!.selectionStart - offer.text.length;
+    if (offer.person) (draft.edit ?? draft).mentioned.unshift({ ...offer.person, at });
   });
   useEffect(
     () => void (name !== undefined && quietly(loadMembers(room!))),

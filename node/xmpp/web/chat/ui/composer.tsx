@@ -4,10 +4,11 @@ import { Paperclip, Pencil, Reply, SendHorizontal, Smile, Type, X } from "lucide
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { t } from "../i18n";
 import { applyStyle, asBlock, continueList, type Edit, type Style } from "../model/editing";
+import { moveChosen } from "../model/mentions";
 import { writeTable } from "../model/table";
 import { summarize } from "../state/alerts";
 import { authorName, type Conversation } from "../state/conversation";
-import { beginWriting, saveDrafts } from "../state/drafts";
+import { beginWriting, dropWithdrawnReply, saveDrafts } from "../state/drafts";
 import { sendFiles } from "../state/files";
 import { lengthProblem, sendText, sendTyping } from "../state/outbox";
 import { preferences, setPreferences } from "../state/preferences";
@@ -63,8 +64,9 @@ function useField({ draft }: Conversation) {
   const changed = () => {
     const element = field.current!;
     const writing = draft.edit ?? draft;
-    writing.text = element.value;
-    if (!writing.text) writing.mentioned = [];
+    const { value, selectionEnd } = element;
+    writing.mentioned = moveChosen(writing.mentioned, writing.text, value, selectionEnd);
+    writing.text = value;
     element.style.height = "auto";
     element.style.height = `${element.scrollHeight}px`;
     saveDrafts();
@@ -107,6 +109,7 @@ function endContext({ draft }: Conversation): void {
 /** What belongs to the draft besides its text. */
 function Additions({ conversation }: { conversation: Conversation }) {
   const { draft } = conversation;
+  dropWithdrawnReply(conversation);
   const { edit, replyTo, files, lostFiles } = draft;
   const message = edit?.message ?? replyTo;
   const change = (action: () => unknown) => () => {
@@ -200,8 +203,10 @@ function TooLong({
 function sendDraft(conversation: Conversation): void {
   const { draft } = conversation;
   const { edit, replyTo } = draft;
-  const { text: typed, mentioned: chosen } = edit ?? draft;
-  const text = typed.replace(/^\s*\n/, "").trimEnd();
+  const { text: typed, mentioned } = edit ?? draft;
+  const blank = /^\s*\n/.exec(typed)?.[0].length ?? 0;
+  const text = typed.slice(blank).trimEnd();
+  const chosen = mentioned.map((one) => ({ ...one, at: one.at - blank }));
   const people = text.includes("@") ? mentionable(conversation) : [];
   if (text && text !== edit?.message.body)
     sendText(conversation, text, { people, chosen, corrects: edit?.message, replyTo });

@@ -31,6 +31,7 @@ import { hasAnnouncements } from "../state/announcements";
 import { me, quietly, report } from "../state/client";
 import { loadPins } from "../state/collections";
 import type { Conversation, Options } from "../state/conversation";
+import { conversationsWithWork, discardDraft, hasDraft } from "../state/drafts";
 import { setOptions } from "../state/inbox";
 import { describeInvitation, enter, joinAndKeep, openRoom } from "../state/membership";
 import { sendText } from "../state/outbox";
@@ -385,6 +386,20 @@ function Panel({ conversation }: { conversation: Conversation }) {
   );
 }
 
+/** The user can still copy a draft that cannot be sent. */
+function HeldDraft({ conversation }: { conversation: Conversation }) {
+  const { text, edit } = conversation.draft;
+  const typed = [edit?.text, text].filter(Boolean).join("\n");
+  return hasDraft(conversation) ? (
+    <span class="held-draft">
+      <textarea readOnly aria-label={t("Draft:")} value={typed} />
+      <button class="button small" onClick={() => discardDraft(conversation)}>
+        {t("Discard")}
+      </button>
+    </span>
+  ) : null;
+}
+
 export function ConversationView({ conversation }: { conversation: Conversation }) {
   const [isDragging, setDragging] = useState(false);
   const [text, verb, action] = obstacle(conversation) ?? [];
@@ -395,7 +410,7 @@ export function ConversationView({ conversation }: { conversation: Conversation 
       void (
         room?.phase === "out" &&
         !room.condition &&
-        conversation.isListed &&
+        (conversation.isListed || conversationsWithWork().has(conversation)) &&
         enter(conversation)
       ),
     [],
@@ -433,6 +448,7 @@ export function ConversationView({ conversation }: { conversation: Conversation 
                 {verb}
               </button>
             )}
+            <HeldDraft conversation={conversation} />
           </p>
         ) : (
           <Composer conversation={conversation} />

@@ -19,6 +19,7 @@ import { Stream } from "../connection/stream";
 import { basic, discover, type Discovery, readUser } from "../connection/uds";
 import { language, languageName, languages, setLanguage, t } from "../i18n";
 import { explain } from "../state/client";
+import { forgetOtherDrafts } from "../state/drafts";
 import { endPush } from "../state/push";
 import { Unreachable } from "./banner";
 import { Brand, updateBadge } from "./installed";
@@ -256,6 +257,8 @@ export async function logIn(page: HTMLElement): Promise<Stream> {
     notice = explain(error);
   }
   if (!stream && !loadAccount()) {
+    forgetOtherDrafts();
+    sessionStorage.removeItem("open");
     void endPush(false);
     updateBadge(0);
   }

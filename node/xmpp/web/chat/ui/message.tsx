@@ -61,6 +61,19 @@ export function canEdit({ author, kind, file, id, delivery }: Message): boolean 
   return author === ME && kind === "text" && !file && id !== "" && !delivery;
 }
 
+/** A reply or another edit ends the current edit. */
+function askAndBegin(
+  conversation: Conversation,
+  mode: "reply" | "edit",
+  message: Message,
+): void {
+  const { edit } = conversation.draft;
+  const begin = () => beginWriting(conversation, mode, message);
+  if (!edit || edit.text === edit.message.body) begin();
+  else
+    confirm(t("Edit the message"), t("Your changes have not been sent."), t("Discard"), begin);
+}
+
 function Actions({ conversation, message, mayWrite }: Props) {
   const { room } = conversation;
   const { jid, body, file, author, stanzaId } = message;
@@ -129,7 +142,7 @@ function Actions({ conversation, message, mayWrite }: Props) {
           <IconButton
             icon={Reply}
             label={t("Reply")}
-            onClick={() => beginWriting(conversation, "reply", message)}
+            onClick={() => askAndBegin(conversation, "reply", message)}
           />
         </>
       )}
@@ -137,7 +150,7 @@ function Actions({ conversation, message, mayWrite }: Props) {
         <IconButton
           icon={Pencil}
           label={t("Edit")}
-          onClick={() => beginWriting(conversation, "edit", message)}
+          onClick={() => askAndBegin(conversation, "edit", message)}
         />
       )}
       <IconButton icon={Ellipsis} label={t("More")} hasMenu onClick={more} />

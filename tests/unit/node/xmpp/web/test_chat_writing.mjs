@@ -5,7 +5,7 @@ import { test } from "node:test";
 import { translate } from "../../../../../node/xmpp/web/chat/model/catalog";
 import { applyStyle, continueList, typedEmoji } from "../../../../../node/xmpp/web/chat/model/editing";
 import { findLinks } from "../../../../../node/xmpp/web/chat/model/links_in_text";
-import { findMentions, hasGroupMention } from "../../../../../node/xmpp/web/chat/model/mentions";
+import { findMentions, hasGroupMention, locateChosen, moveChosen, typedMention } from "../../../../../node/xmpp/web/chat/model/mentions";
 import { isQuiet } from "../../../../../node/xmpp/web/chat/model/quiet";
 import { readTable, writeTable } from "../../../../../node/xmpp/web/chat/model/table";
 
@@ -18,6 +18,8 @@ test("a link ends where the sentence goes on", () => {
     ["https://a.test/planを見て、https://b.test。", "https://a.test/plan", "https://b.test"],
     ["请看https://a.test/x，然后（https://b.test/y）", "https://a.test/x", "https://b.test/y"],
     ["https://ko.example/wiki/서울 https://a.test/Q4예산.pdf", "https://ko.example/wiki/서울", "https://a.test/Q4예산.pdf"],
+    ["https://a.test/docs/에서는 https://b.test/docs/입니다", "https://a.test/docs/", "https://b.test/docs/"],
+    ["https://a.test和/or https://b.test/?q=2027예산&x=1", "https://a.test", "https://b.test/?q=2027예산&x=1"],
     ["(see https://a.test/Plan_(2027))", "https://a.test/Plan_(2027)"],
     ["http://wiki/a?b=c#d, http://10.0.0.1:8080/", "http://wiki/a?b=c#d", "http://10.0.0.1:8080/"],
     ["www.example.com/a. 담당은ben@example.com입니다", "https://www.example.com/a", "mailto:ben@example.com"],
@@ -67,16 +69,29 @@ test("a pasted table keeps its columns", () => {
   for (const text of ["a\tb", "a\nb", "\tindented\n\tcode", "if a:\n\tb"]) assert.equal(writeTable(text), undefined, text);
 });
 
-test("namesakes are told apart by the order of their choice", () => {
-  const people = [{ jid: "a", name: "김민수" }, { jid: "b", name: "김민수" }];
-  const meant = (body, ...chosen) => findMentions(body, people, chosen.map((at) => people[at])).map(({ jid }) => jid).join("");
-  assert.deepEqual([meant("@김민수 @김민수", 1, 0), meant("@김민수", 0, 1), meant("@김민수")], ["ba", "b", ""]);
+test("a chosen namesake stays with its place in the text", () => {
+  const [a, b] = [{ jid: "a", name: "김민수" }, { jid: "b", name: "김민수" }];
+  const before = "@김민수 @김민수 ";
+  for (const [marked, jids] of [
+    ["@김민수 @김민수 |", "ba"], ["@김민수 |", "b"], ["|@김민수 ", "a"], ["hi |@김민수 @김민수 ", "ba"], ["*@김민수 @김민수*| ", "ba"],
+    ["@김민수 @김민| ", "b"], ["@김민수 @김민수|@김민수 ", "ba"], ["@김민수 only|", "b"], ["`@김민수`| @김민수 ", "a"], ["|", ""],
+  ]) {
+    const after = marked.replace("|", "");
+    const chosen = moveChosen(locateChosen(before, [b, a]), before, after, marked.indexOf("|"));
+    assert.equal(findMentions(after, [a, b], chosen).map(({ jid }) => jid).join(""), jids, marked);
+  }
+  assert.deepEqual([findMentions("@김민수", [a, b]), locateChosen(before, [a])], [[], []]);
+});
+
+test("a link or a quotation mentions nobody, and punctuation ends a name", () => {
+  assert.deepEqual(findMentions("https://a.test/@Al\n> @Al\n@Al", [{ jid: "a", name: "Al" }]), [{ jid: "a", begin: 25, end: 28 }]);
+  assert.deepEqual(["@all!", "@Al :)", "@j.s", "@"].map((one) => typedMention(one, one.length)), [undefined, undefined, "j.s", ""]);
 });
 
 test("group mentions", () => {
   const counts = (body) => hasGroupMention(body, ["all", "c++"]);
-  assert.deepEqual(["@ALL.", "hi @all님", "> a\n@c++"].filter((one) => !counts(one)), []);
-  assert.deepEqual(["@allan", "@all-hands", "x@all", "> @all", "https://a.test/@all"].filter(counts), []);
+  assert.deepEqual(["@ALL.", "hi @all님", "> a\n@c++", "```\na\n```\n@all", "`\n@all`"].filter((one) => !counts(one)), []);
+  assert.deepEqual(["@allan", "@all-hands", "x@all", "> @all", "https://a.test/@all", "`@all`", "```\n@all\n```", "```ruby\n\n@all"].filter(counts), []);
 });
 
 test("quiet hours", () => {

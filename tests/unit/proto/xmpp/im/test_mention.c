@@ -54,9 +54,14 @@ static void groups_are_whole_words(void **state)
         const char *in;
         bool has_all, has_here;
     } cases[] = {
-        {BODY("@all: lunch", ""), true, false},        {BODY("@channel @here", ""), true, true},
-        {BODY("@all-hands @Allen", ""), false, false}, {BODY("all here", ""), false, false},
+        {BODY("@all: lunch", ""), true, false},
+        {BODY("@channel @here", ""), true, true},
+        {BODY("@all-hands @Allen", ""), false, false},
+        {BODY("all here", ""), false, false},
         {BODY("it@here.example", ""), false, false},
+        {BODY("```\n@channel = 1\n```\n@here", ""), false, true},
+        {BODY("```ruby\n@all\n``` \n@here", ""), false, false},
+        {BODY("`@all` `\n@here`", ""), false, true},
     };
 
     (void)state;
