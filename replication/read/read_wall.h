@@ -40,7 +40,7 @@ struct read_wall_sides {
 
 static inline bool read_wall_is_on(const struct read_wall_sides *s, unsigned number, int side)
 {
-    return s->bits[side][number / 8] >> number % 8 & 1U;
+    return (unsigned)s->bits[side][number / 8] >> number % 8 & 1U;
 }
 
 static inline void read_wall_put_on(struct read_wall_sides *s, unsigned number, int side)

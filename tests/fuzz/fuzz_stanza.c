@@ -56,6 +56,16 @@ static void check_blocking(struct arena *arena, struct xml_node *payload)
     assert(rc == 0 && again.item_count == b.item_count);
 }
 
+static void check_notification(struct arena *arena, const struct xml_node *message)
+{
+    const struct mention_text text = mention_read(message, arena);
+
+    (void)push_content_name(push_content_of(message, arena).kind);
+    (void)quiet_hours_hold(message, 1);
+    (void)mention_refers_to(&text, SPAN("a@b"), SPAN("a"));
+    assert(!mention_has_at(&text, SPAN("a")) || mention_has_word(&text, SPAN("a")));
+}
+
 static void check_stanza(struct arena *arena, struct xml_node *n)
 {
     struct stanza s;
@@ -76,11 +86,7 @@ static void check_stanza(struct arena *arena, struct xml_node *n)
         message_class_of(&s, &class);
         assert(!class.is_carbon_received || class.is_carbon_sent);
         assert(!class.is_private || !class.is_carbon_sent);
-        (void)push_content_name(push_content_of(s.node, arena).kind);
-        (void)quiet_hours_hold(s.node, 1);
-        const struct mention_text text = mention_read(s.node, arena);
-        (void)mention_refers_to(&text, SPAN("a@b"), SPAN("a"));
-        assert(!mention_has_at(&text, SPAN("a")) || mention_has_word(&text, SPAN("a")));
+        check_notification(arena, s.node);
         break;
     case STANZA_PRESENCE:
         (void)presence_stanza_parse(&s, arena, &presence);

@@ -227,7 +227,7 @@ def the_newest_edit_counts() -> None:
         expect(frank.mentions() == (len(wanted), wanted), versions, frank.mentions())
         frank.read_all(last)
 
-    last, original = post(o.author, o.room, "@frank, tpyo")
+    last, original = post(o.author, o.room, "@frank, draft")
     frank.read_all(last)
     last, _ = post(o.author, o.room, "@frank, typo", replace(original))
     expect(inbox.entry(frank.wire, o.room)["unread"] == "0", "a corrected typo alerts again")

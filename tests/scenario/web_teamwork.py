@@ -40,7 +40,7 @@ DROP = """{{
   const event = new DragEvent("drop", {{ dataTransfer, bubbles: true, cancelable: true }});
   document.querySelector({}).dispatchEvent(event);
 }}; 0"""
-TABLE = "Site\tUsers\tReady\nLisbon\t420\tyes\n서울\t1,300\tno\n"
+TABLE = "Site\tUsers\tReady\nLisbon\t420\tno\n서울\t1,300\tsoon\n"
 TEXT = "document.querySelector('#composer').value"
 started = contextlib.ExitStack()
 
@@ -349,7 +349,7 @@ def formatted_text_is_readable_in_other_clients() -> None:
         page.see(".item strong", "two")
         page.evaluate(PASTE.format(json.dumps(TABLE)))
         page.keys("Enter")
-        expect("\nLisbon | 420   | yes\n서울   | 1,300 | no\n" in (body := arrives()), body)
+        expect("\nLisbon | 420   | no\n서울   | 1,300 | soon\n" in (body := arrives()), body)
         expect(page.texts("article th") == ["Site", "Users", "Ready"], page.texts("article"))
 
         page.evaluate("window.opened = [], window.open = (url) => opened.push(url), 0")

@@ -81,7 +81,7 @@ def objects_of(node):
 # docs/operate/upgrade.md tells administrators of each.
 CHANGED_DEFAULTS = {"sip.forward_subscription_requests": ("true", "false")}
 CHANGED_HELP = ("rooms.occupants_max", "rooms.default_max_occupants", "upload.url",
-                "sip.blf_watchers", "password.admin_length_min")
+                "sip.blf_watchers", "password.admin_length_min", "rooms.default_persistent")
 
 
 def contents_of(node):

@@ -394,6 +394,7 @@ def check_spelling():
     paths += [str(p) for p in ROOT.glob("*.md")]
     done = subprocess.run(
         ["codespell", "--skip", "*/corpus/*,*/golden/*,*/node_modules/*,*/__pycache__/*",
+         "--skip", "*/chat/languages/*",
          "--ignore-regex", r"\b\w{1,3}\b",  # test data, not words
          "--ignore-words", str(Path(__file__).parent / "words.txt"), *paths],
         text=True, capture_output=True, check=False)

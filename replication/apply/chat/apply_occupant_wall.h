@@ -9,7 +9,7 @@
  * and occupants if the walls have changed since the room's last check, and in any case those of
  * `user`, which may be SPAN_NONE. Call it before anything happens in a room, and before its row
  * is looked up, because this may delete it. */
-void apply_occupant_wall_check(struct apply *a, struct span room, struct span user);
+void apply_occupant_wall_check(struct apply *a, struct span name, struct span user);
 
 /* REFUSAL_WALLED if the room excludes the user. Otherwise the room takes the user's sides, and
  * the caller writes its row. room->row NULL: the room does not exist yet. */
