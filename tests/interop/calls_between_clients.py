@@ -218,7 +218,9 @@ def a_failed_addition_of_video_leaves_the_call_and_can_be_repeated() -> None:
                 connect(*pair)
                 failing.page.evaluate(f"window.failing = '{method}'")
                 adder.toggle(CAMERA)
-                wait_for("the fault", lambda: failing.page.evaluate("undone.length"), LIMIT_S)
+                wait_for(
+                    "the fault", functools.partial(failing.page.evaluate, "undone.length"), LIMIT_S
+                )
                 adder.page.see(f"#call {chat.button('Camera')}[aria-pressed=false]", "")
                 adder.page.see(".toasts", "cannot add video")
                 media_arrive(pair, [set(), set()])

@@ -355,7 +355,8 @@ def both_login_pages_show_the_company() -> None:
             expect(json.loads(manifest["data"])["name"] == f"{company} Chat", manifest)
             for language in ("ko", "en"):
                 page.visit(url)
-                page.click(f"button[lang={language}]")
+                page.choose("select:has([lang=ko])", {"ko": "한국어", "en": "English"}[language])
+                page.see(f"html[lang={language}] #address", "")
                 first = inspect("address")
                 page.enter("#address", "alice")
                 expect(inspect("username") == first, first)

@@ -488,7 +488,7 @@ def a_peers_room_and_user_are_reached():
             chat.has_once(page, ["before", "joined", "one", "two"])
             page.see("article .author", "Wendy West")
             page.gone(f"{chat.row(room)} .unread", "")
-            occupant.say(wendy, room, "thanks, alice")
+            occupant.say(wendy, room, "thanks, @alice")
             page.see(".is-mention", "thanks")
             page.click("#tab-mentions")
             page.see("#mention-list", "thanks")

@@ -200,8 +200,8 @@ def pins_saved_messages_and_files_follow_the_archive() -> None:
 
 @case
 def changes_of_messages_that_are_not_loaded_reach_the_lists() -> None:
-    reader, _ = users("late", "editor")
-    editor = signed_in(node(), "editor")
+    reader, _ = users("late", "reviser")
+    editor = signed_in(node(), "reviser")
     room = room_with(editor, "Changes", reader)
     url = f"https://{node().address}:5443/upload/{'a' * 32}/secret.txt"
     file = post(editor, room, url, f"<x xmlns='jabber:x:oob'><url>{url}</url></x>")
@@ -233,8 +233,8 @@ def changes_of_messages_that_are_not_loaded_reach_the_lists() -> None:
 
 @case
 def typed_text_is_lost_only_on_request_or_with_the_login() -> None:
-    member, _ = users("typist", "keeper")
-    keeper = signed_in(node(), "keeper")
+    member, _ = users("typist", "holder")
+    keeper = signed_in(node(), "holder")
     room = room_with(keeper, "Drafts", member, private=1)
     url = chat.url(node().address)
     with browser().open_url(url) as page:
@@ -267,7 +267,7 @@ def typed_text_is_lost_only_on_request_or_with_the_login() -> None:
         page.press(".held-draft", "Discard")
         page.gone(".held-draft", "")
 
-        chat.open_chat(page, f"keeper@{DOMAIN}")
+        chat.open_chat(page, f"holder@{DOMAIN}")
         page.type("#composer", "a private draft")
         tab = page.new_tab(url)
         tab.see(chat.READY, "")

@@ -129,7 +129,7 @@ def only_what_was_shown_is_read() -> None:
     rita, _ = users("rita", "uwe")
     uwe, phone = signed_in(node(), "uwe"), signed_in(node(), "rita")
     room = room_with(uwe, rita, "Backlog")
-    texts = [f"line {n}" + ", Rita" * (n in {120, 250}) + " ritas" * (n == 2) for n in range(300)]
+    texts = [f"line {n}" + ", @Rita" * (n in {120, 250}) + " @ritas" * (n == 2) for n in range(300)]
     post(uwe, room, *texts)
 
     def read_to_the_end_of_the_screen() -> int:
@@ -237,9 +237,9 @@ def a_group_chat_notifies_and_its_owner_leaves() -> None:
         xena = signed_in(node(), "xena")
         xena.send(f"<message to='{yves}' type='chat'>{keys}</message>")
         phone.until(lambda e: e.find("{*}encrypted") is not None, 60)
-        for text in ("small talk", "yves?"):
+        for text in ("small talk", "@yves?"):
             chat.say(page, text)
-        wait_for("the mention", lambda: other.evaluate("notified")[2:] == ["yves?"], 60)
+        wait_for("the mention", lambda: other.evaluate("notified")[2:] == ["@yves?"], 60)
         expect(sum(inbox.unread(phone).values()) == 3, inbox.unread(phone))
         chat.choose(page, MORE, "Leave the room")
         chat.submit(page)

@@ -77,6 +77,8 @@ STATE = """window.connection?.getStats().then((report) => [
   ...connection.getTransceivers().map((one) => [one.mid, one.direction, one.currentDirection]),
   ...[...report.values()].filter(({ type }) => /^(in|out)bound-rtp/.test(type)).map((one) =>
     [one.type, one.kind, one.ssrc, one.packetsReceived ?? one.packetsSent, one.framesDecoded]),
+  ...[...report.values()].filter(({ nominated }) => nominated).map((one) =>
+    [one.type, one.state, one.bytesReceived]),
 ])"""
 DESCRIPTIONS = (
     "[window.connection?.localDescription?.sdp, window.connection?.remoteDescription?.sdp]"

@@ -190,7 +190,12 @@ class Walk:
             try:
                 wait_for("agreement", lambda tab=tab: not self.differences(tab), LIMIT_S)
             except AssertionError:
-                expect(False, f"tab {number} (shown, model):", self.differences(tab))
+                expect(
+                    False,
+                    f"tab {number} (shown, model):",
+                    self.differences(tab),
+                    self.server_counts(),
+                )
         wait_for(
             f"list with {self.counts()}", lambda: self.server_counts() == self.counts(), LIMIT_S
         )
@@ -615,6 +620,7 @@ class Walk:
                 self.check()
         for _ in self.tabs:
             self.wake()
+        self.check()  # a tab that wakes reads its open conversation
         tab = self.tabs[0]
         for jid in self.model:  # from its first message on
             self.open(tab, jid)

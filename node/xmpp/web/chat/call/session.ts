@@ -153,6 +153,7 @@ export class Session {
   }
 
   private watch(): void {
+    this.downSince.audio = Date.now();
     this.timer = window.setInterval(() => {
       const { downSince, isConnected } = this;
       const now = Date.now();
