@@ -157,10 +157,10 @@ def only_what_was_shown_is_read() -> None:
         wait_for("the position", lambda: inbox.unread(phone)[room] == 0, 60)
 
         page.click("#tab-mentions")
-        post(uwe, room, "margaritas", "RITA?")
-        page.see(".is-mention", "RITA?")
+        post(uwe, room, "margaritas", "@RITA?")
+        page.see(".is-mention", "@RITA?")
         expect("margaritas" not in str(page.texts(".is-mention")), page.texts(".is-mention"))
-        sees_results(page, "#mention-list", ["RITA?", texts[250], texts[120]])
+        sees_results(page, "#mention-list", ["@RITA?", texts[250], texts[120]])
         page.click("#mention-list li:last-child .row")
         page.see(f"{chat.CURRENT} .is-target", texts[120])
         chat.act_on(page, texts[121], "More")
