@@ -12,6 +12,9 @@ set(our_warnings
     -Werror=incompatible-pointer-types) # the typed methods and rows rely on it
 
 # The release preset sets this option, and the hardening flags that every platform has.
+# Otherwise GCC 12 can take an address that its loop optimizer has computed for a null pointer. It
+# then drops calls of that function, such as wall_room_add_result(), as if they had no effect.
+add_compile_options($<$<C_COMPILER_ID:GNU>:-fno-delete-null-pointer-checks>)
 option(PRESENCED_HARDENING "Stack clash and control flow protection, where supported" OFF)
 if(PRESENCED_HARDENING)
     include(CheckCCompilerFlag)
