@@ -17,7 +17,7 @@ CLUSTERS = ("lives", "mutants", "services", "crash")
 USUAL, ALL, NAMED = range(3)
 # The number of seeds, for each of those three. A run of `crash` has 120 power cuts.
 SEED_COUNTS = {"lives": (200, 2000, 50000), "services": (160, 1600, 10000), "crash": (1, 2, 100)}
-MUTANT_SEEDS = {"lives": 2000, "services": 2000, "crash": 20}  # at most, for each mutant
+MUTANT_SEEDS = {"lives": 2000, "services": 6000, "crash": 20}  # at most, for each mutant
 EVERY_FAULT = 65535  # the mask of tests/sim/sim_life.h
 FIXED_SEEDS: dict[str, Run] = {
     "lives": ("seeds", "sim_lives", ["--seeds", "tests/sim/seeds.txt"]),

@@ -27,7 +27,15 @@ static void pair_take_over(struct service_node *survivor)
 {
     struct service *s = survivor->service;
     struct service_node *partner = pair_partner_of(survivor);
-    if (replicator_pair_take_over(sim_node_replicator(survivor->node)) != PAIR_TAKEOVER_BEGUN)
+    const enum pair_takeover answer =
+        replicator_pair_take_over(sim_node_replicator(survivor->node));
+    /* A power cut before the first flush leaves no state. The refusal says to start the other
+     * node. */
+    if (answer == PAIR_TAKEOVER_NO_STATE && s->is_healing) {
+        partner->is_excluded = false;
+        service_node_start(partner);
+    }
+    if (answer != PAIR_TAKEOVER_BEGUN)
         return;
     SERVICE_TRACE(s, "n%zu takes over", survivor->number + 1);
     s->report->takeovers++;
