@@ -48,7 +48,7 @@ def west():
     return node
 
 
-class Desk:
+class Bank:
     """A trader, an analyst and a clerk, who are contacts; and the two teams."""
 
     def __init__(self, node=None, analyst_node=None):
@@ -114,10 +114,10 @@ def post(person, room, text):
 
 @case
 def no_stanza_crosses():
-    desk = Desk()
-    trader, analyst = desk.trader, desk.analyst
-    with desk.wall():
-        desk.expect_separated()
+    bank = Bank()
+    trader, analyst = bank.trader, bank.analyst
+    with bank.wall():
+        bank.expect_separated()
         record = wait_for("an audit record", lambda: audit_records(east(), trader))[0]
         call = "<jingle xmlns='urn:xmpp:jingle:1' action='session-initiate' sid='secret'/>"
         trader.send(
@@ -132,61 +132,61 @@ def no_stanza_crosses():
         chat(trader, analyst.jid, state(), number="typing")
         for number in ("call", "card", "directed", "ask", "headline", "typing"):
             expect(trader.error_of(number) == REFUSED, number, trader.error_of(number))
-        desk.clerk.wait_sees(trader, trader.status("secret"))
-        desk.flush(trader, analyst)
+        bank.clerk.wait_sees(trader, trader.status("secret"))
+        bank.flush(trader, analyst)
         expect(not analyst.has_text("secret") and not analyst.has_text("composing"))
         expect(roster(analyst)[trader.bare].get("subscription") == "both")
         expect(record["summary"] == f"could not reach {analyst.bare} across a wall: message")
         expect(record["caller"] == trader.bare and "secret" not in str(record), record)
     analyst.wait_sees(trader, "secret")
     trader.wait_sees(analyst, "here")
-    desk.expect_joined()
+    bank.expect_joined()
 
 
 @case
 def nothing_shows_who_is_online_behind_a_wall():
-    desk = Desk()
-    with desk.wall():
-        desk.expect_separated()
-        hidden = log_in(east(), desk.trader.name, "hidden")
-        late = log_in(east(), desk.analyst.name, "late")
+    bank = Bank()
+    with bank.wall():
+        bank.expect_separated()
+        hidden = log_in(east(), bank.trader.name, "hidden")
+        late = log_in(east(), bank.analyst.name, "late")
         block = f"<block xmlns='urn:xmpp:blocking'><item jid='{hidden.bare}'/></block>"
         late.ask(block, "set")
         late.ask(block.replace("block ", "unblock ").replace("/block", "/unblock"), "set")
-        other = Desk()
+        other = Bank()
         with other.wall():
             other.expect_separated()
-        expect(Watcher(late).watch(desk.clerk.bare) == desk.clerk.jid)
+        expect(Watcher(late).watch(bank.clerk.bare) == bank.clerk.jid)
         hidden.leave()
-        desk.flush(desk.trader, late)
-        desk.flush(desk.trader, desk.analyst)
+        bank.flush(bank.trader, late)
+        bank.flush(bank.trader, bank.analyst)
         expect(not late.has_text(f"{hidden.bare}/"), *map(show, late.got))
-        expect(not desk.analyst.has_text(hidden.jid))
-    late.wait_sees(desk.trader, "here")
+        expect(not bank.analyst.has_text(hidden.jid))
+    late.wait_sees(bank.trader, "here")
 
 
 @case
 def watchers_and_searches_follow():
-    desk = Desk()
-    trader, analyst = desk.trader, desk.analyst
-    stranger = desk.hire("stranger", east(), desk.analysts)
+    bank = Bank()
+    trader, analyst = bank.trader, bank.analyst
+    stranger = bank.hire("stranger", east(), bank.analysts)
     watcher = Watcher(stranger)
     expect(watcher.watch(trader.bare) == trader.jid)
-    everybody = {person.bare for person in (trader, analyst, desk.clerk, stranger)}
+    everybody = {person.bare for person in (trader, analyst, bank.clerk, stranger)}
     anonymous = functools.partial(web_session(east()).get, uds_url(east(), "users?name=w"))
     east().ctl("setting", "set", "uds.require_authentication", "false")
     sip.set_password(east(), analyst.name)
     with sip.Agent(east(), analyst.name) as phone:
         dialog = phone.subscribe(trader.name)
         dialog.until(lambda notify: "<basic>open" in notify.body)
-        with desk.wall():
+        with bank.wall():
             watcher.sees({})
             dialog.until(lambda notify: "<basic>open" not in notify.body)
             phone.message(trader.name, "secret", status=403)
             expect(analyst.poll_pws(trader) == "UNAVAILABLE")
-            expect(analyst.search(desk.mark) == everybody - {trader.bare})
-            expect(analyst.search_uds(desk.mark) == (everybody - {trader.bare}, 3))
-            expect(desk.clerk.search_uds(desk.mark) == (everybody, 4))
+            expect(analyst.search(bank.mark) == everybody - {trader.bare})
+            expect(analyst.search_uds(bank.mark) == (everybody - {trader.bare}, 3))
+            expect(bank.clerk.search_uds(bank.mark) == (everybody, 4))
             expect(anonymous().status_code == 401)
             added = stranger.call_epas("add-contact", trader)
             expect(FORBIDDEN in added, added)
@@ -200,51 +200,51 @@ def watchers_and_searches_follow():
 
 @case
 def published_items_stay_on_their_side():
-    desk, service = Desk(), f"pubsub.{DOMAIN}"
+    bank, service = Bank(), f"pubsub.{DOMAIN}"
 
     def ask(person, inner, kind="set", to=service):
         return person.ask(f"<pubsub xmlns='{PUBSUB}'>{inner}</pubsub>", kind, to)
 
     def publish(person, text, to=service):
         item = f"<item id='{text}'><note xmlns='urn:test'>{text}</note></item>"
-        answer = ask(person, f"<publish node='{desk.mark}'>{item}</publish>", to=to)
+        answer = ask(person, f"<publish node='{bank.mark}'>{item}</publish>", to=to)
         expect(answer.get("type") == "result", show(answer))
 
-    items = f"<items node='{desk.mark}'/>"
+    items = f"<items node='{bank.mark}'/>"
     options = {"FORM_TYPE": f"{PUBSUB}#node_config", "pubsub#send_last_published_item": "on_sub"}
-    ask(desk.trader, f"<create node='{desk.mark}'/><configure>{occupant.form(options)}</configure>")
-    for person in (desk.analyst, desk.clerk):
-        ask(person, f"<subscribe node='{desk.mark}' jid='{person.bare}'/>")
-    with desk.wall():
-        publish(desk.trader, "secret")
-        publish(desk.trader, "secret", to=None)
-        desk.clerk.wait("the item", lambda: desk.clerk.has_text("secret"))
-        expect(ask(desk.analyst, items, "get").get("type") == "result")
-        expect(condition(ask(desk.analyst, items, "get", desk.trader.bare)) == REFUSED[0])
-        ask(desk.analyst, f"<subscribe node='{desk.mark}' jid='{desk.analyst.jid}'/>")
-        listed = f"<query xmlns='{DISCO}#items' node='{desk.mark}'/>"
-        expect(desk.analyst.ask(listed, to=service).get("type") == "result")
-        publish(desk.trader, "secret2")
-        ask(desk.trader, f"<retract node='{desk.mark}' notify='1'><item id='secret2'/></retract>")
-        desk.clerk.wait("the retraction", lambda: desk.clerk.has_text("retract"))
-        desk.flush(desk.trader, desk.analyst)
-        expect(not desk.analyst.has_text("secret"))
-    expect("secret" in show(ask(desk.analyst, items, "get")))
+    ask(bank.trader, f"<create node='{bank.mark}'/><configure>{occupant.form(options)}</configure>")
+    for person in (bank.analyst, bank.clerk):
+        ask(person, f"<subscribe node='{bank.mark}' jid='{person.bare}'/>")
+    with bank.wall():
+        publish(bank.trader, "secret")
+        publish(bank.trader, "secret", to=None)
+        bank.clerk.wait("the item", lambda: bank.clerk.has_text("secret"))
+        expect(ask(bank.analyst, items, "get").get("type") == "result")
+        expect(condition(ask(bank.analyst, items, "get", bank.trader.bare)) == REFUSED[0])
+        ask(bank.analyst, f"<subscribe node='{bank.mark}' jid='{bank.analyst.jid}'/>")
+        listed = f"<query xmlns='{DISCO}#items' node='{bank.mark}'/>"
+        expect(bank.analyst.ask(listed, to=service).get("type") == "result")
+        publish(bank.trader, "secret2")
+        ask(bank.trader, f"<retract node='{bank.mark}' notify='1'><item id='secret2'/></retract>")
+        bank.clerk.wait("the retraction", lambda: bank.clerk.has_text("retract"))
+        bank.flush(bank.trader, bank.analyst)
+        expect(not bank.analyst.has_text("secret"))
+    expect("secret" in show(ask(bank.analyst, items, "get")))
 
 
 @case
 def a_room_stays_with_the_side_of_its_owner():
-    desk = Desk()
-    trader, analyst, clerk = desk.trader, desk.analyst, desk.clerk
+    bank = Bank()
+    trader, analyst, clerk = bank.trader, bank.analyst, bank.clerk
     room = occupant.create(trader, "Trader", persistentroom="1")
     occupant.administrate(trader, room, f"jid='{analyst.bare}' affiliation='admin'")
     occupant.entered(analyst, room, "Analyst")
     occupant.entered(clerk, room, "Clerk")
     post(trader, room, "before")
     invitation = f"<x xmlns='{occupant.MUC}#user'><invite to='{analyst.bare}'/></x>"
-    with desk.wall() as added:
+    with bank.wall() as added:
         expect(f"{trader.bare} and {analyst.bare}" in added.stdout, added.stdout)
-        expect(f"{room}: stays with the team {desk.traders}, and excludes 1" in added.stdout)
+        expect(f"{room}: stays with the team {bank.traders}, and excludes 1" in added.stdout)
         expect(307 in occupant.codes(occupant.told(analyst, room, "Analyst", "unavailable")))
         trader.send(f"<message to='{room}' type='groupchat'><subject>secret</subject></message>")
         post(trader, room, "secret")
@@ -261,8 +261,8 @@ def a_room_stays_with_the_side_of_its_owner():
         expect(analyst.bare in occupant.listed(trader, room, "affiliation='admin'"))
         expect("the room belongs to" in east().ctl("wall", "test", analyst.name, room).stdout)
 
-        east().ctl("team", "leave", desk.traders, trader.name)
-        east().ctl("team", "join", desk.analysts, trader.name)
+        east().ctl("team", "leave", bank.traders, trader.name)
+        east().ctl("team", "join", bank.analysts, trader.name)
         occupant.told(clerk, room, "Trader", "unavailable")
         expect(occupant.enter(analyst, room, "Analyst").error == REFUSED[0])
     expect(occupant.item(occupant.entered(analyst, room, "Analyst").me)["affiliation"] == "admin")
@@ -271,19 +271,19 @@ def a_room_stays_with_the_side_of_its_owner():
 
 @case
 def a_room_shows_the_other_side_no_later_text():
-    for desk in (Desk(), Desk(east(), west())):
-        trader, analyst = desk.trader, desk.analyst
+    for bank in (Bank(), Bank(east(), west())):
+        trader, analyst = bank.trader, bank.analyst
         room = occupant.create(trader, "Trader", persistentroom="1", publicroom="0")
         occupant.administrate(trader, room, f"jid='{analyst.bare}' affiliation='member'")
-        east().ctl("room", "update", room, "--team", desk.analysts)
+        east().ctl("room", "update", room, "--team", bank.analysts)
         wait_drained(east())
         occupant.entered(analyst, room, "Analyst")
         ids = []
         for text in ("moderated", "retracted"):
             occupant.say(trader, room, text)
             ids.append(occupant.hear(trader, room, text)[0].find(STANZA_ID).get("id"))
-        with desk.wall():
-            desk.expect_separated()
+        with bank.wall():
+            bank.expect_separated()
             moderate = f"<moderate xmlns='urn:xmpp:message-moderate:1' id='{ids[0]}'>"
             reason = f"<retract xmlns='{RETRACT}'/><reason>secret</reason></moderate>"
             trader.ask(moderate + reason, "set", room)
@@ -307,68 +307,68 @@ def a_room_shows_the_other_side_no_later_text():
 
 @case
 def a_temporary_room_stays_with_its_occupants():
-    desk = Desk()
-    room = occupant.create(desk.trader, "Trader", persistentroom="0")
-    occupant.entered(desk.analyst, room, "Analyst")
-    desk.trader.send(f"<presence to='{room}/Trader' type='unavailable'/>")
-    occupant.told(desk.analyst, room, "Trader", "unavailable")
-    with desk.wall() as added:
-        expect(f"{room}: stays with the team {desk.analysts}, and excludes 1" in added.stdout)
-        post(desk.analyst, room, "still here")
+    bank = Bank()
+    room = occupant.create(bank.trader, "Trader", persistentroom="0")
+    occupant.entered(bank.analyst, room, "Analyst")
+    bank.trader.send(f"<presence to='{room}/Trader' type='unavailable'/>")
+    occupant.told(bank.analyst, room, "Trader", "unavailable")
+    with bank.wall() as added:
+        expect(f"{room}: stays with the team {bank.analysts}, and excludes 1" in added.stdout)
+        post(bank.analyst, room, "still here")
 
 
 @case
 def a_new_contact_across_a_wall_has_no_name():
-    desk = Desk()
-    colleague = desk.hire("colleague", east(), desk.analysts)
-    east().ctl("user", "update", desk.trader.name, "--last-name", "Secret")
-    item = f"<query xmlns='jabber:iq:roster'><item jid='{desk.trader.bare}'/></query>"
+    bank = Bank()
+    colleague = bank.hire("colleague", east(), bank.analysts)
+    east().ctl("user", "update", bank.trader.name, "--last-name", "Secret")
+    item = f"<query xmlns='jabber:iq:roster'><item jid='{bank.trader.bare}'/></query>"
     roster(colleague)
-    with desk.wall():
+    with bank.wall():
         colleague.ask(item, "set")
-        colleague.wait("the roster push", lambda: colleague.has_text(desk.trader.bare))
-        expect(desk.trader.bare in roster(colleague) and not colleague.has_text("Secret"))
-        expect(roster(desk.analyst)[desk.trader.bare].get("name") == "Secret")
-    expect(roster(colleague)[desk.trader.bare].get("name") == "Secret")
+        colleague.wait("the roster push", lambda: colleague.has_text(bank.trader.bare))
+        expect(bank.trader.bare in roster(colleague) and not colleague.has_text("Secret"))
+        expect(roster(bank.analyst)[bank.trader.bare].get("name") == "Secret")
+    expect(roster(colleague)[bank.trader.bare].get("name") == "Secret")
 
 
 @case
 def a_wall_follows_its_teams():
-    desk = Desk()
-    analyst, renamed = desk.analyst, f"{desk.mark}-research"
-    with desk.wall():
-        east().ctl("team", "link", renamed, desk.analysts)
-        desk.expect_separated()
-        expect(f"{desk.analysts} is now {renamed}" in east().ctl("wall", "list").stdout)
+    bank = Bank()
+    analyst, renamed = bank.analyst, f"{bank.mark}-research"
+    with bank.wall():
+        east().ctl("team", "link", renamed, bank.analysts)
+        bank.expect_separated()
+        expect(f"{bank.analysts} is now {renamed}" in east().ctl("wall", "list").stdout)
         expect(findings(east(), "walls") == {})
         east().ctl("team", "leave", renamed, analyst.name)
-        desk.expect_joined()
-        east().ctl("team", "join", renamed, analyst.name, desk.trader.name)
-        desk.expect_separated()
-        expect(desk.trader.bare in findings(east(), "walls")["walls.both"])
-        expect(occupant.enter(desk.trader, occupant.new_room(), "Both").error == REFUSED[0])
+        bank.expect_joined()
+        east().ctl("team", "join", renamed, analyst.name, bank.trader.name)
+        bank.expect_separated()
+        expect(bank.trader.bare in findings(east(), "walls")["walls.both"])
+        expect(occupant.enter(bank.trader, occupant.new_room(), "Both").error == REFUSED[0])
         east().ctl("team", "remove", renamed, "--yes")
-        desk.expect_joined()
-        expect(desk.analysts in findings(east(), "walls")["walls.team"])
+        bank.expect_joined()
+        expect(bank.analysts in findings(east(), "walls")["walls.team"])
         east().ctl("deleted", "restore", "team", renamed)
-        desk.expect_separated()
+        bank.expect_separated()
 
 
 @case
 def a_wall_follows_an_identity_provider():
-    desk = Desk()
-    scim, name = Scim.added(east(), desk.mark), f"{desk.mark}hired"
+    bank = Bank()
+    scim, name = Scim.added(east(), bank.mark), f"{bank.mark}hired"
     hired = scim.add_user(name)
-    group = f"Groups/{scim.add_group(f'{desk.mark}-sales')}"
+    group = f"Groups/{scim.add_group(f'{bank.mark}-sales')}"
 
     def may_reach():
-        return "may reach" in east().ctl("wall", "test", desk.trader.name, name).stdout
+        return "may reach" in east().ctl("wall", "test", bank.trader.name, name).stdout
 
-    with desk.wall(f"{desk.mark}-sales"):
+    with bank.wall(f"{bank.mark}-sales"):
         expect(may_reach())
         scim.patch(group, ("add", "members", members(hired)))
-        expect(desk.trader.error_of(desk.trader.message(f"{name}@{DOMAIN}", "secret")) == REFUSED)
-        scim.patch(group, ("replace", "displayName", f"{desk.mark}-markets"))
+        expect(bank.trader.error_of(bank.trader.message(f"{name}@{DOMAIN}", "secret")) == REFUSED)
+        scim.patch(group, ("replace", "displayName", f"{bank.mark}-markets"))
         expect(not may_reach())
         scim.patch(group, ("remove", "members", members(hired)))
         expect(may_reach())
@@ -376,16 +376,16 @@ def a_wall_follows_an_identity_provider():
 
 @case
 def a_team_is_kept_from_other_domains():
-    desk = Desk()
+    bank = Bank()
     east().ctl("setting", "set", f"component.{GATEWAY}", "--password-stdin", stdin=SECRET + "\n")
     gateway, partner = component(east()), f"partner@{GATEWAY}"
-    trader = desk.trader
+    trader = bank.trader
     gateway.send(f"<presence from='{partner}/a' to='{trader.jid}'><status>in</status></presence>")
     trader.send(f"<presence to='{partner}'/>")
     gateway.until(trader.jid)
     trader.wait("the partner", lambda: f"{partner}/a" in trader.sees)
     for domains in ("other.example, test", "*"):
-        with desk.wall("--domains", domains):
+        with bank.wall("--domains", domains):
             trader.wait("the partner's end", lambda: f"{partner}/a" not in trader.sees)
             expect(trader.error_of(trader.message(partner, "secret")) == REFUSED)
             gateway.send(
@@ -393,34 +393,34 @@ def a_team_is_kept_from_other_domains():
                 "<body>secret</body></message>"
             )
             expect("secret" not in gateway.until("policy-violation").partition("<message")[0])
-            desk.clerk.message(partner, "from the clerk")
+            bank.clerk.message(partner, "from the clerk")
             gateway.until("from the clerk")
-            desk.expect_joined()
+            bank.expect_joined()
     gateway.socket.close()
 
 
 @case
 def peers_enforce_a_wall_and_keep_a_moved_user_behind_it():
-    desk = Desk(east(), west())
-    room = occupant.create(desk.analyst, "Analyst", persistentroom="1")
+    bank = Bank(east(), west())
+    room = occupant.create(bank.analyst, "Analyst", persistentroom="1")
     wait_drained(west())
-    occupant.entered(desk.trader, room, "Trader")
-    with desk.wall():
-        desk.expect_separated()
-        desk.trader.wait("the removal", lambda: f"{room}/Trader" not in desk.trader.sees)
-        expect(occupant.enter(desk.trader, room, "Trader").error == REFUSED[0])
-        asked = east().ctl("wall", "test", desk.trader.name, room).stdout
+    occupant.entered(bank.trader, room, "Trader")
+    with bank.wall():
+        bank.expect_separated()
+        bank.trader.wait("the removal", lambda: f"{room}/Trader" not in bank.trader.sees)
+        expect(occupant.enter(bank.trader, room, "Trader").error == REFUSED[0])
+        asked = east().ctl("wall", "test", bank.trader.name, room).stdout
         expect(asked.startswith("the peer west hosts the room and decides"), asked)
         answered = west().ctl(*asked.partition("presencectl ")[2].split()).stdout
         expect("may not reach" in answered and "the room belongs to" in answered, answered)
-        expect(desk.trader.search_uds(desk.mark) == ({desk.trader.bare, desk.clerk.bare}, 2))
+        expect(bank.trader.search_uds(bank.mark) == ({bank.trader.bare, bank.clerk.bare}, 2))
         expect(
-            "peer east" in west().ctl("wall", "remove", desk.mark, "--yes", may_fail=True).stderr
+            "peer east" in west().ctl("wall", "remove", bank.mark, "--yes", may_fail=True).stderr
         )
-        east().ctl("user", "move", desk.trader.name, "west")
-        desk.trader = log_in(west(), desk.trader.name)
-        desk.expect_separated()
-    desk.expect_joined()
+        east().ctl("user", "move", bank.trader.name, "west")
+        bank.trader = log_in(west(), bank.trader.name)
+        bank.expect_separated()
+    bank.expect_joined()
 
 
 @case
@@ -429,11 +429,11 @@ def check_names_a_peer_of_the_previous_release():
     old.build = programs
     with contextlib.closing(old), contextlib.closing(RelayedServer(name="new", pki=old.pki)) as new:
         peer(new.start(), old.start())
-        desk = Desk(new)
-        with desk.wall() as added:
+        bank = Bank(new)
+        with bank.wall() as added:
             expect("does not cover the users of old" in added.stderr, added.stderr)
             expect(findings(new, "walls")["walls.peers"].endswith(": old"))
-            moved = new.ctl("user", "move", desk.trader.name, "old", may_fail=True)
+            moved = new.ctl("user", "move", bank.trader.name, "old", may_fail=True)
             expect("behind a wall" in moved.stderr, moved.stderr)
 
 
@@ -449,44 +449,44 @@ def a_client_that_resumes_on_another_node_follows():
         return person
 
     with contextlib.closing(Cluster(3)) as made:
-        desk = Desk(made.nodes[0])
-        desk.analyst.enable()
-        desk.analyst.status()
-        desk.flush(desk.analyst, desk.analyst)
-        desk.analyst.cut()
-        with desk.wall():
-            desk.trader.wait_sees(desk.analyst, None)
-            desk.analyst = resumed(desk.analyst, made.nodes[1])
-            desk.analyst.wait("the end", lambda: desk.analyst.has_text('type="unavailable"'))
-            text = desk.trader.status()
-            desk.flush(desk.trader, desk.analyst)
-            expect(not desk.analyst.has_text(text))
-            desk.analyst.cut()
-        resumed(desk.analyst, made.nodes[2]).wait_sees(desk.trader, text)
+        bank = Bank(made.nodes[0])
+        bank.analyst.enable()
+        bank.analyst.status()
+        bank.flush(bank.analyst, bank.analyst)
+        bank.analyst.cut()
+        with bank.wall():
+            bank.trader.wait_sees(bank.analyst, None)
+            bank.analyst = resumed(bank.analyst, made.nodes[1])
+            bank.analyst.wait("the end", lambda: bank.analyst.has_text('type="unavailable"'))
+            text = bank.trader.status()
+            bank.flush(bank.trader, bank.analyst)
+            expect(not bank.analyst.has_text(text))
+            bank.analyst.cut()
+        resumed(bank.analyst, made.nodes[2]).wait_sees(bank.trader, text)
 
 
 @case
 def bad_walls_are_refused_by_name():
-    desk = Desk()
+    bank = Bank()
     for arguments, words in (
-        (["w", desk.traders, desk.traders], f"the team {desk.traders} is on both sides"),
-        (["w", desk.traders, "nobody"], "there is no team nobody"),
-        (["w", desk.traders], "either another team or domains"),
-        (["w w", desk.traders, desk.analysts], "a wall's name"),
-        (["w", desk.traders, "--domains", DOMAIN], f"{DOMAIN} is a domain of this cluster"),
-        (["w", desk.traders, "--domains", "*.a.test"], "*.a.test is not a domain"),
-        (["w", desk.traders, "--domains", ",".join(f"{n}.test" for n in range(33))], "at most 32"),
+        (["w", bank.traders, bank.traders], f"the team {bank.traders} is on both sides"),
+        (["w", bank.traders, "nobody"], "there is no team nobody"),
+        (["w", bank.traders], "either another team or domains"),
+        (["w w", bank.traders, bank.analysts], "a wall's name"),
+        (["w", bank.traders, "--domains", DOMAIN], f"{DOMAIN} is a domain of this cluster"),
+        (["w", bank.traders, "--domains", "*.a.test"], "*.a.test is not a domain"),
+        (["w", bank.traders, "--domains", ",".join(f"{n}.test" for n in range(33))], "at most 32"),
     ):
         done = east().ctl("wall", "add", *arguments, "--yes", may_fail=True)
         expect(done.returncode and words in done.stderr, arguments, done.stderr)
-    expect(east().ctl("wall", "add", "w", desk.traders, desk.analysts, may_fail=True).returncode)
-    east().ctl("wall", "add", "w", desk.traders, desk.analysts, "--dry-run")
+    expect(east().ctl("wall", "add", "w", bank.traders, bank.analysts, may_fail=True).returncode)
+    east().ctl("wall", "add", "w", bank.traders, bank.analysts, "--dry-run")
     expect("there is no wall w" in east().ctl("wall", "remove", "w", "--yes", may_fail=True).stderr)
 
 
 @case
 def the_commands_of_the_manual():
-    desk = Desk()
+    bank = Bank()
 
     def run(heading, values):
         lines = adapted(commands(PAGE + heading), values)
@@ -495,42 +495,42 @@ def the_commands_of_the_manual():
             for words in (shlex.split(line) for _, line in lines)
         )
 
-    pair = {"alice": desk.trader.name, "bob": desk.analyst.name}
-    listed = run("Add a wall", {"traders": desk.traders, "analysts": desk.analysts})
+    pair = {"alice": bank.trader.name, "bob": bank.analyst.name}
+    listed = run("Add a wall", {"traders": bank.traders, "analysts": bank.analysts})
     expect("contacts that the wall separates: 1" in listed and "no-partners" in listed, listed)
-    expect(f"markets: {desk.trader.bare} is in the team {desk.traders}" in run("Find out", pair))
+    expect(f"markets: {bank.trader.bare} is in the team {bank.traders}" in run("Find out", pair))
     run("Remove a wall", {"markets": "markets"})
     east().ctl("wall", "remove", "no-partners", "--yes")
     expect("may reach" in run("Find out", pair))
-    desk.analyst.ask(
-        f"<block xmlns='urn:xmpp:blocking'><item jid='{desk.trader.bare}'/></block>", "set"
+    bank.analyst.ask(
+        f"<block xmlns='urn:xmpp:blocking'><item jid='{bank.trader.bare}'/></block>", "set"
     )
-    expect(f"{desk.analyst.bare} has blocked" in run("Find out", pair))
+    expect(f"{bank.analyst.bare} has blocked" in run("Find out", pair))
 
 
 @case
 def the_console_shows_the_effect_first():
-    desk = Desk()
+    bank = Bank()
     with browser().open(east()) as page:
         page.go("walls")
         page.press("main", "Add")
-        page.fill("dialog", {"Name": desk.mark, "Team": desk.traders, "Other team": desk.analysts})
+        page.fill("dialog", {"Name": bank.mark, "Team": bank.traders, "Other team": bank.analysts})
         page.press("dialog", "Save")
         page.see("dialog", "Contacts that the wall separates: 1")
         inspect(page, "walls-preview")
         page.press("dialog", "Continue anyway")
         page.gone("dialog form", "")
-        page.see(row(desk.mark), desk.analysts)
-        desk.expect_separated()
+        page.see(row(bank.mark), bank.analysts)
+        bank.expect_separated()
         page.press("main", "Test a contact")
-        page.fill("dialog", {"Sender": desk.trader.name, "Recipient": desk.analyst.name})
+        page.fill("dialog", {"Sender": bank.trader.name, "Recipient": bank.analyst.name})
         page.press("dialog", "Test")
         page.see("dialog", "may not reach")
         inspect(page, "walls-test")
         page.press("dialog", "Close")
         inspect(page, "walls")
-        act(page, row(desk.mark), "Remove", confirm=desk.mark)
-    desk.expect_joined()
+        act(page, row(bank.mark), "Remove", confirm=bank.mark)
+    bank.expect_joined()
 
 
 if __name__ == "__main__":

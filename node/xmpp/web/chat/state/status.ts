@@ -67,7 +67,7 @@ export function announce(isInitial = false): void {
   const state = statusPayload().map(String).join();
   const { until } = chosenStatus();
   clearTimeout(timer);
-  // A timer stands still while the computer sleeps.
+  // A timer is suspended while the computer sleeps.
   if (until) timer = window.setTimeout(announce, Math.min(until - Date.now(), CHECK_MS));
   changed();
   if (state === announced || !(isInitial || isAnnounced())) return;
