@@ -10,6 +10,7 @@
 #include "base/net/tls_context.h"
 #include "base/sys/metric.h"
 #include "base/sys/monoclock.h"
+#include "base/util/allocator.h"
 #include "base/util/mem.h"
 #include "cluster/services/core/services_context.h"
 #include "replication/replica.h"
@@ -143,6 +144,12 @@ static double metrics_resident(void *arg)
     return (double)strtoull(rest, NULL, 10) * (double)sysconf(_SC_PAGESIZE);
 }
 
+static double metrics_allocations(void *arg)
+{
+    (void)arg;
+    return (double)allocator_count();
+}
+
 static double metrics_cpu(void *arg)
 {
     (void)arg;
@@ -191,6 +198,8 @@ struct admin_metrics *admin_metrics_new(struct services_context *services,
         metrics_add(m, metric_gauge_fn(gauges[i].name, gauges[i].help, gauges[i].read, m));
     metrics_add(
         m, metric_counter_fn("process_cpu_seconds_total", "CPU time used.", metrics_cpu, m));
+    metrics_add(m, metric_counter_fn("allocations_total", "Memory allocations.",
+                                     metrics_allocations, m));
     metrics_add(m, metric_gauge_fn("build_info", "Always 1; the version is a label.",
                                    metrics_one, m, "version", services->version));
     if (!tls)

@@ -65,6 +65,10 @@ size_t bytestream_queued(const struct bytestream *b);
 /* Limits the output queue to size bytes instead of BYTESTREAM_OUTPUT_MAX. */
 void bytestream_set_output_max(struct bytestream *b, size_t size);
 
+/* Counts each turn of the loop that sends the owner's bytes. */
+struct metric;
+void bytestream_count_writes(struct bytestream *b, struct metric *writes);
+
 /* Pauses or resumes reading. While paused, even the end of the connection goes unnoticed. */
 void bytestream_pause(struct bytestream *b);
 void bytestream_resume(struct bytestream *b);

@@ -19,6 +19,22 @@ bool allocator_tune(void)
            mallctl("background_thread", NULL, NULL, &is_on, sizeof(is_on)) == 0;
 }
 
+static uint64_t allocator_statistic(const char *name)
+{
+    uint64_t value = 0;
+    size_t size = sizeof(value);
+    return mallctl(name, &value, &size, NULL, 0) == 0 ? value : 0;
+}
+
+uint64_t allocator_count(void)
+{
+    uint64_t epoch = 1; /* writing it refreshes the statistics */
+    if (!mallctl || mallctl("epoch", NULL, NULL, &epoch, sizeof(epoch)) != 0)
+        return 0;
+    return allocator_statistic("stats.arenas.4096.small.nrequests") +
+           allocator_statistic("stats.arenas.4096.large.nrequests");
+}
+
 void allocator_trim(void)
 {
     if (mallctl)

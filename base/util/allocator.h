@@ -4,6 +4,7 @@
 #pragma once
 
 #include <stdbool.h>
+#include <stdint.h>
 
 enum { ALLOCATOR_DECAY_MS = 1000 };
 
@@ -11,6 +12,9 @@ enum { ALLOCATOR_DECAY_MS = 1000 };
  * ALLOCATOR_DECAY_MS even without further allocations. Call once, before other threads start.
  * False: another allocator is in use. */
 bool allocator_tune(void);
+
+/* The allocations so far, without each thread's latest ones. 0 with another allocator. */
+uint64_t allocator_count(void);
 
 /* Returns all free pages to the kernel. Call it when idle: it takes milliseconds and may block
  * allocations. */

@@ -106,5 +106,6 @@ enum {
     LEVEL_WALLS = 5,
     LEVEL_HOLDERS = 5, /* a later holder of an address has other occupant IDs */
     LEVEL_MIRROR_AVATARS = 5,
+    LEVEL_LATE_ACKS = 5, /* a takeover allows for SESSION_ACK_DELAY_MS */
     LEVEL_TEAMWORK = 5, /* pinned messages, and a limit on mentions */
 };

@@ -118,6 +118,7 @@ struct im_worker {
     bool has_spool;            /* all nodes can apply spooled messages */
     bool has_level_2;          /* all nodes know mirrored safe counts and reserved marks */
     bool has_level_3; /* all nodes know statuses and send marks that are not in the log */
+    bool has_late_acks; /* see session_needs_ack() */
     bool is_alone;    /* no other node of the cluster serves users */
     void (*closed)(void *arg);
     void *closed_arg;

@@ -71,13 +71,7 @@ static void batch_step(struct scheduler_task *task)
     uint64_t cost = 0;
     while (cost < BATCH_COST_STEP && (s = batch_next(w))) {
         cost += BATCH_COST_WRITE + MIN(s->outbound.backlog.count, OUTPUT_BATCH_STANZAS);
-        const uint64_t waited_ms = im_worker_now_ms(w) - s->batch.since_ms;
         session_output_pump(s);
-        /* After a long wait, <r/> shares this write instead of needing its own. */
-        if (waited_ms >= 2ULL * OUTPUT_BATCH_WAIT_MS &&
-            s->batch.written_ms == im_worker_now_ms(w) && !s->is_ending && s->frontend &&
-            s->frontend->request_ack)
-            s->frontend->request_ack(s->arg);
     }
     scheduler_charge(w, cost);
     batch_schedule(&w->output.timer, w);

@@ -429,6 +429,13 @@ size_t session_unacked(const struct session *s)
     return s->outbound.written_seq - s->outbound.acked_seq;
 }
 
+bool session_needs_ack(const struct session *s)
+{
+    /* Unacknowledged bytes count against the limit for a slow reader. */
+    return !s->worker->has_late_acks || s->urgent_seq > s->outbound.acked_seq ||
+           s->outbound.other_size > s->worker->settings.unread_max / 8;
+}
+
 /* ---- Options ---------------------------------------------------------------------------- */
 
 void session_receive(struct session *s)

@@ -203,6 +203,12 @@ void session_refused(struct session *s, uint64_t seq, bool is_first);
 /* Stanzas written and not acknowledged. */
 size_t session_unacked(const struct session *s);
 
+/* Whether the client must be asked at once to acknowledge them. Statuses, events and room
+ * messages with mirrored marks hold nothing in the store, and a takeover repeats those that may
+ * be lost. So the request for them can wait for up to SESSION_ACK_DELAY_MS. */
+enum { SESSION_ACK_DELAY_MS = 30000 };
+bool session_needs_ack(const struct session *s);
+
 /* Counts its uncommitted messages and requests, up to `most`. */
 size_t session_unfinished(const struct session *s, size_t most);
 /* Stanzas written since stream management was enabled. */

@@ -23,8 +23,7 @@
 #include "replication/read/read_feed.h"
 #include "replication/read/read_room.h"
 
-/* Added to the acknowledgement timeout: stanzas sent this long before a client is considered
- * lost may not have arrived. */
+/* For batched output, and for the time until this node learns of the loss. */
 enum { TAKEOVER_GRACE_MS = 30000 };
 
 struct session *takeover_session(struct user *u, struct live_session *copy,
@@ -74,7 +73,9 @@ uint64_t takeover_since(const struct user *u, const struct live_session *copy)
         ms = im_worker_now_ms(w);
     if (!copy->has_client && copy->lost_ms && copy->lost_ms < ms)
         ms = copy->lost_ms;
-    const uint64_t silence_ms = (uint64_t)w->settings.answer_within_ms + TAKEOVER_GRACE_MS;
+    /* A client is considered lost when it has been asked and has not answered. */
+    const uint64_t silence_ms =
+        SESSION_ACK_DELAY_MS + w->settings.answer_within_ms + TAKEOVER_GRACE_MS;
     return ms > silence_ms ? ms - silence_ms : 0;
 }
 

@@ -20,10 +20,15 @@
 
 enum { SESSION_OUTPUT_KEPT_MAX = 16384 }; /* bytes of the buffer for rendering */
 
+static bool session_output_is_status(const struct outbound_queue_item *item)
+{
+    return item->can_wait && !item->message &&
+           !(item->packet && packet_is_message(item->packet));
+}
+
 static void session_output_add(struct session *s, struct outbound_queue_item *item)
 {
-    const bool is_status =
-        item->can_wait && !item->message && !(item->packet && packet_is_message(item->packet));
+    const bool is_status = session_output_is_status(item);
     if (s->is_ending || (s->will_end && is_status)) {
         outbound_queue_item_free(item);
         return;
@@ -313,6 +318,8 @@ static void session_output_write(struct session *s, struct outbound_queue_item *
     output_batch_wrote(s);
     if (item->is_from_inbox && item->packet)
         trace_add(s->worker, TRACE_GIVEN, item->packet, s->live.resource);
+    if (!session_output_is_status(item) && !item->is_room && !item->is_mirrored)
+        s->urgent_seq = item->seq;
     session_output_send(s, item);
     /* No send mark in the log covers these, so only an acknowledgement prevents a duplicate. */
     if ((item->origin || item->early) && s->frontend && s->frontend->request_ack)

@@ -84,6 +84,7 @@ void feed_load_nodes(struct im_worker *w)
     w->has_spool = config->spool && level >= LEVEL_SPOOL;
     w->has_level_2 = level >= LEVEL_SAFE_COUNTS;
     w->has_level_3 = level >= LEVEL_TRANSIENT_MARKS;
+    w->has_late_acks = level >= LEVEL_LATE_ACKS;
     if (config->nodes_changed)
         config->nodes_changed(config->arg);
 }

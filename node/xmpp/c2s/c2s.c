@@ -23,6 +23,7 @@
 #include "node/xmpp/c2s/c2s_state.h"
 #include "node/xmpp/core/server_info.h"
 #include "node/xmpp/core/stream_channel.h"
+#include "node/xmpp/core/xmpp_metrics.h"
 #include "node/xmpp/web/bosh.h"
 #include "node/xmpp/web/c2s_web.h"
 #include "proto/auth/hashed_token.h"
@@ -585,6 +586,7 @@ void c2s_open(struct c2s_service *s, int fd, const struct sockaddr_storage *peer
         c2s_free(c);
         return;
     }
+    bytestream_count_writes(c->stream, s->config.sign_in.metrics->writes);
     c2s_apply_limits(c);
     loop_timer_after(s->config.loop, &c->deadline, s->config.limits.sign_in_ms);
     if (c->is_direct_tls && listener_kind != C2S_LISTENER_BOSH)

@@ -23,6 +23,10 @@ void xmpp_metrics_init(struct xmpp_metrics *ret_metrics)
                                           "result", "failure");
     ret_metrics->presence_updates = metric_counter(
         "presence_updates_total", "Changes of availability by source.", "source", "xmpp");
+    ret_metrics->writes =
+        metric_counter("xmpp_writes_total", "Writes to the connections of XMPP clients.");
+    ret_metrics->ack_requests = metric_counter(
+        "xmpp_ack_requests_total", "Acknowledgement requests (XEP-0198) sent to clients.");
     ret_metrics->delivery_seconds = metric_histogram(
         "message_delivery_seconds",
         "Time from a live message's timestamp until it reaches the recipient's stream.");

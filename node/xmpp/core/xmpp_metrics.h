@@ -17,6 +17,7 @@ struct xmpp_metrics {
     struct metric *signed_in, *refused;
     struct metric *resumed, *resume_failed;
     struct metric *presence_updates;
+    struct metric *writes, *ack_requests;
     struct metric *delivery_seconds; /* from commit to the recipient's stream */
 };
 

@@ -70,6 +70,7 @@ struct xmpp_flow {
     uint64_t counted; /* inbound stanzas of the session */
     bool is_ack_owed; /* the last reply to the client's <r/> did not cover everything */
     bool is_asked;    /* our <r/> is unanswered */
+    bool is_ask_soon; /* `ask` was set for a stanza that needs its acknowledgement */
     struct wheel_timer answer; /* deadline for answering the client's <r/> */
     struct wheel_timer ask;    /* our <r/> is due, or its answer is overdue */
 };

@@ -2,11 +2,13 @@
 #include "node/xmpp/session/xmpp_sm.h"
 
 #include "base/event/loop.h"
+#include "base/sys/metric.h"
 #include "base/util/arena.h"
 #include "base/util/cleanup.h"
 #include "node/im/core/im.h"
 #include "node/im/session/session.h"
 #include "node/xmpp/core/stream_channel.h"
+#include "node/xmpp/core/xmpp_metrics.h"
 #include "node/xmpp/core/xmpp_session_state.h"
 #include "proto/xml/xml_writer.h"
 #include "proto/xmpp/core/stanza.h"
@@ -89,6 +91,7 @@ static void flow_ask(struct xmpp_session *f)
 
     sm_stanza_request(&out);
     stream_channel_write(f->channel, 0, strbuf_span(&out));
+    metric_add(f->metrics->ack_requests, 1);
     if (!f->flow.is_asked) /* the oldest request sets the deadline */
         flow_set(f, &f->flow.ask, im_worker_settings(f->worker)->answer_within_ms);
     f->flow.is_asked = true;
@@ -117,14 +120,26 @@ static void flow_ask_due(struct wheel_timer *timer, void *arg)
         flow_ask(f);
 }
 
+/* The session's random ID spreads the late requests of a large room's occupants. */
+static void flow_ask_later(struct xmpp_session *f)
+{
+    if (wheel_is_set(&f->flow.ask) && (f->flow.is_ask_soon || !session_needs_ack(f->session)))
+        return;
+    const uint64_t spread = (uint8_t)session_info_id(f->session).ptr[0];
+    const uint64_t late_ms =
+        SESSION_ACK_DELAY_MS - XMPP_SM_ASK_MS - XMPP_SM_JITTER_MS * spread / UINT8_MAX;
+    f->flow.is_ask_soon = session_needs_ack(f->session);
+    flow_set(f, &f->flow.ask, f->flow.is_ask_soon ? XMPP_SM_ASK_MS : late_ms);
+}
+
 void xmpp_sm_wrote(struct xmpp_session *f)
 {
     if (!f->flow.is_on || f->flow.is_asked || !f->session)
         return;
     if (session_unacked(f->session) >= XMPP_SM_ASK_COUNT)
         flow_ask(f);
-    else if (!wheel_is_set(&f->flow.ask))
-        flow_set(f, &f->flow.ask, XMPP_SM_ASK_MS);
+    else
+        flow_ask_later(f);
 }
 
 void xmpp_sm_acked(struct xmpp_session *f, uint32_t h)
@@ -139,7 +154,7 @@ void xmpp_sm_acked(struct xmpp_session *f, uint32_t h)
         return;
     }
     if (f->session && !f->flow.is_asked && session_unacked(f->session) > 0)
-        flow_set(f, &f->flow.ask, XMPP_SM_ASK_MS);
+        flow_ask_later(f);
 }
 
 /* ---- Idle clients ------------------------------------------------------------------------ */

@@ -4,9 +4,9 @@
  *
  * A client's <r/> is answered as soon as all its stanzas have taken effect, or after
  * XMPP_SM_ANSWER_MS with the current h; later commits are then acknowledged unsolicited. The
- * server sends <r/> XMPP_SM_ASK_MS after the first unacknowledged stanza, or sooner if many
- * accumulate. Without an answer within xmpp.answer_within, the stream is considered dead and
- * the session is detached.
+ * server sends <r/> XMPP_SM_ASK_MS after a stanza that needs it (session_needs_ack()), and
+ * within SESSION_ACK_DELAY_MS after any other, or sooner if many accumulate. Without an answer
+ * within xmpp.answer_within, the stream is considered dead and the session is detached.
  *
  * Threads: the user's worker. */
 #pragma once
@@ -19,6 +19,7 @@ struct xmpp_session;
 enum {
     XMPP_SM_ANSWER_MS = 250,
     XMPP_SM_ASK_MS = 1000,
+    XMPP_SM_JITTER_MS = 8000, /* a late <r/> comes up to this much earlier */
     XMPP_SM_ASK_COUNT = 32, /* unacknowledged stanzas that trigger <r/> at once */
 };
 

@@ -301,6 +301,8 @@ void service_stream_send_up(struct service_stream *stream, enum service_event ki
                             uint64_t number);
 /* The device drops the connection. The node notices after a delay. */
 void service_stream_leave(struct service_stream *stream);
+/* The connection carries nothing any more. The node notices after this time. */
+void service_stream_silence(struct service_stream *stream, uint64_t for_us);
 /* A number, not 0, for the process that serves the stream. */
 uint64_t service_stream_process(const struct service_stream *stream);
 size_t service_stream_node(const struct service_stream *stream);
@@ -318,6 +320,10 @@ void service_device_receive(struct service_device *d, enum service_event event, 
                             uint64_t other, struct span text);
 /* The device loses its stream, and connects again at once. */
 void service_device_move(struct service_device *d);
+/* The device's connection fails without a sign, and `contact` changes its status. The device
+ * connects again when its node has noticed that, after for_us. */
+void service_device_miss_status(struct service_device *d, struct service_device *contact,
+                                uint64_t for_us);
 void service_device_done(struct service_device *d);
 /* The device has got a stored message, and may send a receipt for it. */
 void service_device_confirm(struct service_device *d, size_t about);

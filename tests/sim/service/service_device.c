@@ -425,6 +425,18 @@ void service_device_move(struct service_device *d)
     device_wait(d, MOVE_US);
 }
 
+void service_device_miss_status(struct service_device *d, struct service_device *contact,
+                                uint64_t for_us)
+{
+    struct service *s = d->service;
+    SERVICE_TRACE(s, "the connection of %s falls silent", d->address);
+    service_stream_silence(d->stream, for_us);
+    d->stream = NULL;
+    device_leave(d);
+    sim_clock_set(&s->clock, &d->act, s->clock.now_us + for_us + AWAY_US);
+    device_send_presence(contact, true);
+}
+
 static void device_sign_out(struct service_device *d)
 {
     SERVICE_TRACE(d->service, "%s signs out", d->address);

@@ -6,6 +6,9 @@
 
 #include "base/util/err.h"
 #include "base/util/mem.h"
+#include "node/im/core/im_worker.h"
+#include "node/im/schedule/output_batch.h"
+#include "node/im/session/session.h"
 #include "tests/sim/service/service_core.h"
 #include "tests/sim/service/service_mutant.h"
 #include "tests/sim/sim_rocksdb.h"
@@ -14,6 +17,7 @@ enum {
     SETUP_S = 20,
     TALK_MS = 1500, /* devices keep chatting after the faults end */
     HEALING_S = 90, /* deadline for recovery */
+    SILENT_SEEDS = 16, /* one run in so many ends with a silent connection */
     LOOK_US = 100 * SIM_CLOCK_MS,
 };
 
@@ -70,16 +74,11 @@ static bool life_set_up(struct service *s)
     return life_all_serve(s);
 }
 
-/* Ends all faults. The final invariants must then hold within HEALING_S. */
-static void life_heal(struct service *s)
+/* The final invariants must hold within HEALING_S after began_us. */
+static void life_settle(struct service *s, uint64_t began_us)
 {
     struct strbuf why = {0};
-    SERVICE_TRACE(s, "the faults end");
-    service_fault_end(s);
-    s->is_healing = true;
-    const uint64_t began_us = s->clock.now_us;
-    bool is_good = life_run(s, (uint64_t)TALK_MS * SIM_CLOCK_MS);
-    s->is_quiet = true;
+    bool is_good = s->history.violation.size == 0;
     while (is_good && !service_judge_is_settled(s, &why) &&
            s->clock.now_us < began_us + HEALING_S * SERVICE_SECOND_US)
         is_good = life_run(s, LOOK_US);
@@ -89,6 +88,34 @@ static void life_heal(struct service *s)
     if (took_ms > s->report->settled_ms)
         s->report->settled_ms = took_ms;
     strbuf_done(&why);
+}
+
+static void life_heal(struct service *s)
+{
+    SERVICE_TRACE(s, "the faults end");
+    service_fault_end(s);
+    s->is_healing = true;
+    const uint64_t began_us = s->clock.now_us;
+    (void)life_run(s, (uint64_t)TALK_MS * SIM_CLOCK_MS);
+    s->is_quiet = true;
+    life_settle(s, began_us);
+}
+
+/* A device misses a status, and its node notices that as late as the XMPP front end can: the
+ * status waits in a batch, the request for an acknowledgement is late, and its answer is
+ * awaited. The device then resumes on any node, and must get the status. */
+static void life_miss_status(struct service *s)
+{
+    const size_t number = service_below(s, SERVICE_DEVICES);
+    const struct im_worker *w = im_worker_of(s->nodes[0].im, SPAN(SERVICE_DOMAIN));
+    const uint64_t silence_us =
+        (OUTPUT_BATCH_WAIT_MAX_MS + SESSION_ACK_DELAY_MS + w->settings.answer_within_ms) *
+        SIM_CLOCK_MS;
+
+    service_device_miss_status(&s->devices[number], &s->devices[(number + 1) % SERVICE_DEVICES],
+                               silence_us);
+    (void)life_run(s, silence_us);
+    life_settle(s, s->clock.now_us);
 }
 
 static void life_end(struct service *s)
@@ -135,6 +162,8 @@ int service_life_run(const struct sim_config *config, struct service_report *ret
         service_pair_begin(s);
         if (life_run(s, seconds * SERVICE_SECOND_US))
             life_heal(s);
+        if (s->history.violation.size == 0 && config->seed % SILENT_SEEDS == 1)
+            life_miss_status(s);
     }
     life_end(s);
     const int rc = s->history.violation.size > 0 ? ERR_CORRUPT : 0;

@@ -55,6 +55,8 @@ const struct sim_mutant service_mutant_table[] = {
                                   0},
     [SERVICE_MUTANT_SECOND_OFFER] =
         {"second-offer", "only the first offer of an original finds its resent copy", 0},
+    [SERVICE_MUTANT_SHORT_WINDOW] = {"short-window",
+                                     "a takeover assumes that the client was asked at once", 0},
     {NULL, NULL, 0},
 };
 
@@ -294,6 +296,15 @@ bool __wrap_early_delivery_stored(struct session *s, const struct packet *p)
         offers[offer_count++].index = p->index;
     }
     return has_copy;
+}
+
+uint64_t __real_takeover_since(const struct user *u, const struct live_session *copy);
+uint64_t __wrap_takeover_since(const struct user *u, const struct live_session *copy);
+uint64_t __wrap_takeover_since(const struct user *u, const struct live_session *copy)
+{
+    const uint64_t since_ms = __real_takeover_since(u, copy);
+    return alive == SERVICE_MUTANT_SHORT_WINDOW && since_ms ? since_ms + SESSION_ACK_DELAY_MS
+                                                            : since_ms;
 }
 
 int __real_read_node_level(const struct statedb_view *view, uint32_t *ret_level);

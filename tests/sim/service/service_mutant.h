@@ -33,6 +33,7 @@ enum service_mutant {
     SERVICE_MUTANT_SAME_NUMBER,
     SERVICE_MUTANT_LATE_COPY,
     SERVICE_MUTANT_SECOND_OFFER,
+    SERVICE_MUTANT_SHORT_WINDOW,
 };
 
 /* Indexed by enum service_mutant; ends with a NULL name. */

@@ -416,6 +416,12 @@ void service_stream_leave(struct service_stream *s)
     stream_event_send(s, &w, is_requested ? 0 : service_below(s->device->service, NOTICE_US));
 }
 
+void service_stream_silence(struct service_stream *s, uint64_t for_us)
+{
+    s->is_left = true;
+    stream_event_send(s, &(struct stream_event){.kind = SERVICE_UP_LOST}, for_us);
+}
+
 uint64_t service_stream_process(const struct service_stream *s)
 {
     return s->life * SERVICE_NODES_MAX + s->node->number;

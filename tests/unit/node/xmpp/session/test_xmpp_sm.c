@@ -195,6 +195,41 @@ static void an_ack_is_requested_after_many_stanzas(void **state)
     assert_true(now_ms() < then_ms + OVERDUE_MS);
 }
 
+/* Bob sends alice presence, which is the only stanza that she has not acknowledged. */
+static void receive_presence(void)
+{
+    xmppclient_sign_in(&b, &world, "bob", "y");
+    enable();
+    xmppclient_send(&b, "<presence to='" ALICE "/x'/>");
+    xmppclient_wants(&a, "<presence ");
+}
+
+static void the_request_after_presence_is_late(void **state)
+{
+    (void)state;
+    const uint64_t start_ms = now_ms();
+    receive_presence();
+    const uint64_t written_ms = now_ms();
+    lacks_before(start_ms + SESSION_ACK_DELAY_MS - XMPP_SM_ASK_MS - XMPP_SM_JITTER_MS, ASK);
+    pass(written_ms + SESSION_ACK_DELAY_MS - XMPP_SM_ASK_MS - now_ms());
+    xmppclient_wants(&a, ASK);
+    pass(OVERDUE_MS);
+    xmppclient_wants(&a, "<connection-timeout ");
+}
+
+/* A dead connection is noticed as soon as without that presence. */
+static void a_message_does_not_wait_for_the_late_request(void **state)
+{
+    (void)state;
+    receive_presence();
+    xmppclient_send(&b, "<message type='chat' to='" ALICE "/x'><body>m</body></message>");
+    xmppclient_wants(&a, "<body>m</body>");
+    pass(XMPP_SM_ASK_MS);
+    xmppclient_wants(&a, ASK);
+    pass(OVERDUE_MS);
+    xmppclient_wants(&a, "<connection-timeout ");
+}
+
 static unsigned times_written(const char *text)
 {
     unsigned times = 0;
@@ -293,6 +328,8 @@ int main(void)
         ROW(an_ack_is_sent_with_the_commit),
         ROW(an_ack_is_requested_after_a_second),
         ROW(an_ack_is_requested_after_many_stanzas),
+        ROW(the_request_after_presence_is_late),
+        ROW(a_message_does_not_wait_for_the_late_request),
         ROW(an_ack_is_requested_when_the_window_reopens),
         ROW(a_missing_ack_detaches_the_session),
         ROW(a_silent_client_is_pinged),
