@@ -323,9 +323,9 @@ def manual(page):
     return (ROOT / "docs" / page).read_text().replace("example.com", DOMAIN)
 
 
-def install_step(number):
-    """The commands of a numbered section of install.md, as (machine, command)."""
-    found = commands(f"start/install.md#{number}.")
+def install_step(heading):
+    """The commands of a section of install.md, as (machine, command). A number selects a step."""
+    found = commands(f"start/install.md#{heading}")
     expect(not any(re.search(r"[|;&]", text) for _, text in found), found)
     return [(machine, text.replace("example.com", DOMAIN)) for machine, text in found]
 
@@ -336,25 +336,31 @@ def script_of(page):
 
 class Administrator:
     """Types the commands of install.md on clean systems, and counts them. The test stands in for
-    DNS, the CA and the web server, and gives passwords on standard input."""
+    DNS, the CA and the web server, and gives passwords on standard input. The package comes from a
+    clone, or else from a release's apt repository."""
 
-    def __init__(self, stack):
+    def __init__(self, stack, has_clone=False):
+        self.folder = "/root/presenced" if has_clone else "/root"
         self.stack, self.count, self.roots, self.said = stack, 0, {}, ""
         self.pki = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory()))
         self.addresses = {f"im{n}.dc.{DOMAIN}": free_address() for n in (1, 2, 3)}
         make_authority(self.pki)
-        self.repository = stack.enter_context(
+        self.repository = None if has_clone else stack.enter_context(
             static_site(release(), REPOSITORY_HOST, "/presenced", self.pki))
 
     def boot(self, name, codename):
         root = self.roots[name] = self.stack.enter_context(DebianRoot(codename, "ca-certificates"))
         with (root.path / "etc/hosts").open("a") as hosts:
             hosts.writelines(f"{address} {host}\n" for host, address in self.addresses.items())
-            hosts.write(f"{self.repository} {REPOSITORY_HOST}\n")
+            if self.repository:
+                hosts.write(f"{self.repository} {REPOSITORY_HOST}\n")
         (root.path / "usr/bin/sudo").write_text('#!/bin/sh\nexec "$@"\n')
         (root.path / "usr/bin/sudo").chmod(0o755)
         shutil.copy(self.pki / "ca.pem", root.path / "usr/local/share/ca-certificates/test.crt")
         root.run("update-ca-certificates")
+        if not self.repository:
+            serve_repository(root)
+            root.run(f"git clone file:///srv/presenced.git {self.folder}")
 
     def type(self, name, command):
         root, stdin = self.roots[name], "y\n"
@@ -363,9 +369,10 @@ class Administrator:
             command, stdin = command + " --password-stdin", MANUAL_PASSWORD
         elif "--join" in command:
             stdin = re.search(r"(?m)^\S{80,}$", self.said)[0]
-        self.said = root.run("cd /root; " + command, stdin)
+        self.said = root.run(f"cd {self.folder}; {command}", stdin)
         if "openssl req" in command:
-            self.sign(root.path / f"root/{name}.csr", root.path / f"root/{name}.pem")
+            folder = root.path / self.folder.lstrip("/")
+            self.sign(folder / f"{name}.csr", folder / f"{name}.pem")
 
     def sign(self, request, certificate):
         openssl("x509", "-req", "-in", request, "-CA", self.pki / "ca.pem", "-CAkey",
@@ -373,7 +380,8 @@ class Administrator:
 
     def install(self, name, codename, last_step):
         self.boot(name, codename)
-        for _, command in install_step(1) + install_step(2):
+        package = install_step("From an apt repository" if self.repository else 1)
+        for _, command in package + install_step(2):
             if codename == "trixie":
                 command = command.replace("debian12", "debian13")
             self.type(name, command.replace("im1", name))
@@ -451,7 +459,8 @@ def first_chat(admin, codename):
     chat_in_the_browser(admin, f"im1.dc.{DOMAIN}", f"im1.dc.{DOMAIN}", "first chat")
     print(f"# {admin.count} commands to the first chat")
     expect(admin.count <= 6, admin.count)
-    expect(not admin.roots["im1"].succeeds("type cc || type gcc || type clang"), "a compiler")
+    if admin.repository:
+        expect(not admin.roots["im1"].succeeds("type cc || type gcc || type clang"), "a compiler")
 
 
 def upgrade_debian(admin, name):
@@ -463,6 +472,12 @@ def upgrade_debian(admin, name):
         root.run(command.replace("im2", name), "y\n")
     pid = root.run(f"systemctl show --value -p MainPID presenced@{name}").strip()
     root.run(f"grep librocksdb.so.9 /proc/{pid}/maps")
+
+
+@case
+def the_manual_leads_from_a_clone_to_a_chat():
+    with contextlib.ExitStack() as stack:
+        first_chat(Administrator(stack, has_clone=True), "trixie")
 
 
 @case
@@ -565,14 +580,10 @@ def demo_and_first_level_on_debian_13():
 
 
 @case
-def clone_and_package_on_debian_13():
+def clone_on_debian_13():
     with DebianRoot("trixie") as root:
         install_clone(root)
-        root.run(f"""mv /root/moved /root/presenced
-            cd /root/presenced
-            ./deploy/debian/build
-            {APT_INSTALL} ./build/deb/presenced_*.deb
-            ./deploy/packages --list test | xargs apt-get install --simulate""")
+        root.run("/root/moved/deploy/packages --list test | xargs apt-get install --simulate")
 
 
 if __name__ == "__main__":
