@@ -346,6 +346,7 @@ void session_enable_acks(struct session *s, bool is_resumable)
         return;
     inbound_seq_enable(&s->inbound);
     outbound_queue_enable(&s->outbound, is_resumable);
+    s->urgent_seq = s->outbound.former.count > 0; /* the first acknowledgement covers them */
     s->is_resumable = s->live.has_marks = is_resumable;
     s->window_reported_ms = (uint32_t)s->worker->settings.resume_window_ms;
     s->safe_reported = 0;

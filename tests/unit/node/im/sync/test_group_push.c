@@ -82,7 +82,7 @@ static void await_pushes(struct imworld *w)
 static void let_time_pass(struct imworld *w)
 {
     for (int i = 0; i < 2; i++) {
-        turnedclock_add(100000);
+        turnedclock_add(130000);
         await_pushes(w);
     }
 }
