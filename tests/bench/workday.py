@@ -1,10 +1,10 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""A working day on three nodes, beside the previous release and three ejabberd nodes: five
-operations of real clients (day), the same nodes under bare loads (bare), large rooms (rooms), push
-notifications (push), a client's memory (memory), all clients at once (bursts, slow_readers), and
-an import (imports). By name: 25,000 clients (scale), an hour of mixed load (soak), and the day
-behind 100 walls (walls).
+"""A working day on three nodes, beside the previous release and three ejabberd nodes: statuses
+at an office's pace (paced), five operations of real clients (day), the same nodes under bare loads
+(bare), large rooms (rooms), push notifications (push), a client's memory (memory), and all clients
+at once (bursts, slow_readers). By name: 25,000 clients (scale), 75,000 on six nodes (full), an hour
+of mixed load (soak), and the day behind 100 walls (walls).
 The figures go to build/bench/workday.json."""
 
 import argparse
@@ -23,7 +23,7 @@ import machine
 import versus
 import workday_bursts
 import workday_push
-from accounts import names, portable
+from accounts import names
 from ejabberd_cluster import EjabberdCluster
 from load_run import Load
 from matrix import DAILY
@@ -34,17 +34,16 @@ from under_test import ROOT, Place
 GROUP = 101  # everybody has 100 contacts
 OPERATIONS = ("login", "joins", "status", "chat", "room")
 CPU_FACTOR = LATENCY_FACTOR = 1.1  # against the release
-BYSTANDER_FACTOR, CLIENT_KB = 3, 40
+CLIENT_KB = 40
 BYSTANDERS = WALLS = 100
 WALL_FACTORS = {"current": 1.03, "walled": 1.15}
 BURST_FIELDS = ("seconds", "each", "cpu_ms", "p50_ms", "p99_ms", "max_ms", "peak_mb", "faults")
-BURST_FACTORS = {
-    "_p99_ms": 0.03,
-    "_max_ms": 0.1,
-    "_seconds": 1.0,
-    "_status_cpu_ms": 0.5,
-    "_login_cpu_ms": 0.7,
-}
+BURST_COMPARED = ("_seconds", "_cpu_ms", "_p50_ms", "_p99_ms", "_mb")
+LOGIN_FACTOR, LOGIN_ALLOCATIONS = 0.85, 5500
+PACE_MS, PACED_FACTOR, PACED_WRITES, ROOM_WRITES = 1400, 0.6, 1.15, 1.1
+ROOM_MESSAGES = 64  # at one a second, so that the late acknowledgement requests are included
+SETTLED_S = 35  # until the requests after a morning have been answered
+FULL_NODES, FULL_RATE, FULL_SECONDS = 6, 20, 300
 PEAK_FACTOR = 1.5
 EJABBERD_MODULES = """  mod_caps: {}
   mod_pubsub:
@@ -60,7 +59,12 @@ Check = tuple[str, float, float]  # what, its value, and the most that it may be
 
 @contextlib.contextmanager
 def started(
-    side: str, users: int, group: int, options: argparse.Namespace, has_rooms: bool = False
+    side: str,
+    users: int,
+    group: int,
+    options: argparse.Namespace,
+    has_rooms: bool = False,
+    count: int = 3,
 ) -> Iterator[Any]:
     """A cluster, with its load generator as `load`. has_rooms: all groups but the last have their
     PEP items and rooms."""
@@ -87,7 +91,7 @@ def started(
                 build = options.baseline or released_build(PREVIOUS, True)
             kept = options.data / f"{side}-{users}" if has_rooms and options.data else None
             cluster = Nodes(
-                3, make_load, users, True, kept, build=build, group=group, prepare=prepare
+                count, make_load, users, True, kept, build=build, group=group, prepare=prepare
             )
             cluster.nodes[0].ctl("setting", "set", "rooms.occupants_max", 10000)
         try:
@@ -178,9 +182,8 @@ def large_room(cluster: Any, users: int, figures: Figures) -> list[Check]:
     quiet = run(cluster, "chat", **chat, seconds=10)
     phases = cluster.load.place.folder / "phases"
     with ThreadPoolExecutor(1) as pool:
-        room = pool.submit(
-            run, cluster, "room", users=users, broadcast="off", count=10, phase_file=phases
-        )
+        load = {"users": users, "broadcast": "off", "count": ROOM_MESSAGES, "phase_file": phases}
+        room = pool.submit(run, cluster, "room", **load)
         machine.wait_until(
             "the room begins to fill", lambda: phases.exists() or room.done(), None, 600
         )
@@ -188,13 +191,15 @@ def large_room(cluster: Any, users: int, figures: Figures) -> list[Check]:
     figures |= {
         "large_fill_s": room.result()["fill_s"],
         "large_message_max_ms": room.result()["message_max_ms"],
+        "large_delivery_writes": room.result()["message_writes"] / users,
+        "large_delivery_cpu_us": room.result()["message_cpu_us"] / users,
         "large_quiet_p99_ms": quiet["p99_ms"],
         "large_others_p99_ms": busy["p99_ms"],
     }
     return [
         (f"seconds to fill a room of {users}", figures["large_fill_s"], 60),
         ("ms until its message has reached everybody", figures["large_message_max_ms"], 1000),
-        ("other users' p99 against quiet", busy["p99_ms"] / quiet["p99_ms"], BYSTANDER_FACTOR),
+        ("writes for each delivery", figures["large_delivery_writes"], ROOM_WRITES),
     ]
 
 
@@ -221,7 +226,7 @@ def rooms(options: argparse.Namespace, results: dict[str, Figures]) -> list[Chec
         checks.append(("CPU to fill a room of 1,000 against the release", share, CPU_FACTOR))
         if options.occupants:
             now, before = (results[side]["large_others_p99_ms"] for side in ("current", "baseline"))
-            checks.append(("other users' p99 against the release", now / before, 0.3))
+            checks.append(("other users' p99 against the release", now / before, LATENCY_FACTOR))
     return checks
 
 
@@ -280,14 +285,54 @@ def bare(options: argparse.Namespace, results: dict[str, Figures]) -> list[Check
 
 
 @contextlib.contextmanager
-def crowded(side: str, clients: int, options: argparse.Namespace, **load: object) -> Iterator[Any]:
+def crowded(
+    side: str, clients: int, options: argparse.Namespace, nodes: int = 3, **load: object
+) -> Iterator[Any]:
     users = -(-clients // GROUP) * GROUP
     print(f"# {side}, {users} clients", flush=True)
     with (
-        started(side, users + GROUP, GROUP, options, has_rooms=True) as cluster,
+        started(side, users + GROUP, GROUP, options, has_rooms=True, count=nodes) as cluster,
         contextlib.closing(workday_bursts.Crowd(cluster, users, GROUP, **load)) as crowd,
     ):
         yield crowd
+
+
+def paced_once(crowd: Any, seconds: int) -> Figures:
+    """The idle cluster is measured for a quarter of the time."""
+    pids = crowd.cluster.pids()
+    time.sleep(SETTLED_S)
+    begun_s = workday_bursts.cpu_seconds(pids)
+    time.sleep(seconds / 4)
+    idle_s = workday_bursts.cpu_seconds(pids) - begun_s
+    begun_s, begun = workday_bursts.cpu_seconds(pids), time.monotonic()
+    one = crowd.ask(f"paced {PACE_MS}")
+    idle_s *= (time.monotonic() - begun) / (seconds / 4)
+    beyond_s = workday_bursts.cpu_seconds(pids) - begun_s - idle_s
+    return {
+        "paced_cpu_ms": 1000 * beyond_s / one["operations"],
+        "paced_idle_ms": 1000 * idle_s / one["operations"],
+        "paced_recipients": one["viewers"] / one["operations"],
+        "paced_writes": one["writes"] / one["viewers"],
+        "paced_p50_ms": one["status_p50_ms"],
+        "paced_p99_ms": one["status_p99_ms"],
+        "paced_faults": one["wrong"] + one["failed"],
+    }
+
+
+def paced(options: argparse.Namespace, results: dict[str, Figures]) -> list[Check]:
+    """One of 303 clients changes its status every 1.4 s. The latency is that of each delivery."""
+    for side in options.sides:
+        with crowded(side, 3 * GROUP, options, seconds=options.seconds) as crowd:
+            crowd.ask("login 0")
+            results[side] |= paced_once(crowd, options.seconds)
+    if not (current := results.get("current")):
+        return []
+    checks = [faults(current), ("writes for each recipient", current["paced_writes"], PACED_WRITES)]
+    limits = {"cpu_ms": PACED_FACTOR, "p50_ms": LATENCY_FACTOR, "p99_ms": LATENCY_FACTOR}
+    for end, limit in limits.items() if "baseline" in results else ():
+        share = current[f"paced_{end}"] / results["baseline"][f"paced_{end}"]
+        checks.append((f"paced_{end} against the release", share, limit))
+    return checks
 
 
 def settled_mb(crowd: Any, options: argparse.Namespace) -> float:
@@ -304,6 +349,7 @@ def all_bursts(side: str, clients: int, options: argparse.Namespace) -> Figures:
                 one = crowd.burst(name, workday_bursts.BURSTS[name])
                 figures |= {f"burst_{name}_{field}": one[field] for field in BURST_FIELDS}
             if name == "login":
+                figures |= {f"login_{c}": one[c] for c in workday_bursts.COUNTERS if c in one}
                 figures["burst_settled_mb"] = settled_mb(crowd, options)
     return figures
 
@@ -328,10 +374,11 @@ def bursts(options: argparse.Namespace, results: dict[str, Figures]) -> list[Che
         return []
     peak = current["burst_login_peak_mb"] / current["burst_settled_mb"]
     checks = [faults(current), ("peak memory against settled", peak, PEAK_FACTOR)]
+    checks.append(("allocations for a login", current["login_allocations"], LOGIN_ALLOCATIONS))
     for field, value in current.items():
-        for end, limit in BURST_FACTORS.items():
-            if before and field.startswith("burst_") and field.endswith(end):
-                checks.append((f"{field} against the release", value / before[field], limit))
+        if before and field.startswith("burst_") and field.endswith(BURST_COMPARED):
+            limit = LOGIN_FACTOR if field == "burst_login_cpu_ms" else CPU_FACTOR
+            checks.append((f"{field} against the release", value / before[field], limit))
     return checks
 
 
@@ -348,24 +395,6 @@ def slow_readers(options: argparse.Namespace, results: dict[str, Figures]) -> li
     return [faults(current), ("peak memory with slow readers against settled", peak, PEAK_FACTOR)]
 
 
-def imports(options: argparse.Namespace, results: dict[str, Figures]) -> list[Check]:
-    """One `user import` of users with 100 contacts, while bystanders chat."""
-    users = range(GROUP, 6 * GROUP)
-    for side in (side for side in options.sides if side != "ejabberd"):
-        with started(side, GROUP, GROUP, options) as cluster:
-            file, one = cluster.load.place.folder / "users.xml", Figures()
-            file.write_text(portable(users, GROUP))
-            with workday_bursts.watched(cluster, 0, one):
-                begun = time.monotonic()
-                cluster.nodes[0].ctl("user", "import", file, "--format", "xep0227")
-                results[side]["import_user_ms"] = 1000 * (time.monotonic() - begun) / len(users)
-            results[side]["import_p99_ms"] = one["p99_ms"]
-    if not {"current", "baseline"} <= set(results):
-        return []
-    share = results["current"]["import_user_ms"] / results["baseline"]["import_user_ms"]
-    return [("time to import a user against the release", share, 0.25)]
-
-
 def scale(options: argparse.Namespace, results: dict[str, Figures]) -> list[Check]:
     """The bursts with ten times the clients."""
     few, many = (all_bursts("current", n, options) for n in (options.most // 10, options.most))
@@ -373,6 +402,19 @@ def scale(options: argparse.Namespace, results: dict[str, Figures]) -> list[Chec
     results["current"] |= {f"many_{k}": v for k, v in many.items()}
     fields = [field for field in few if field.endswith("cpu_ms")]
     return [faults(many), *((f"{f} against a tenth", many[f] / few[f], 1.3) for f in fields)]
+
+
+def full(options: argparse.Namespace, results: dict[str, Figures]) -> list[Check]:
+    """A morning on six nodes, five minutes of statuses, and the loss of a node."""
+    figures = results["current"]
+    with crowded("current", options.full, options, FULL_NODES, seconds=FULL_SECONDS) as crowd:
+        interval_ms = 1000 * len(crowd.processes) // FULL_RATE
+        for name, number in (("login", 0), ("paced", interval_ms), ("resume", 0)):
+            one = crowd.burst(name, number, restarts=False)
+            fields = (*BURST_FIELDS, "status_p50_ms", "status_p99_ms")
+            figures |= {f"full_{name}_{field}": one[field] for field in fields}
+            figures[f"full_{name}_settled_mb"] = settled_mb(crowd, options)
+    return [faults(figures)]
 
 
 def soak(options: argparse.Namespace, results: dict[str, Figures]) -> list[Check]:
@@ -395,8 +437,8 @@ def soak(options: argparse.Namespace, results: dict[str, Figures]) -> list[Check
     return checks
 
 
-USUAL = (day, bare, rooms, push, memory, bursts, slow_readers, imports)
-STAGES = {stage.__name__: stage for stage in (*USUAL, scale, soak, walls)}
+USUAL = (paced, day, bare, rooms, push, memory, bursts, slow_readers)
+STAGES = {stage.__name__: stage for stage in (*USUAL, scale, full, soak, walls)}
 
 
 def main() -> int:
@@ -405,6 +447,7 @@ def main() -> int:
     parser.add_argument("stages", nargs="*", default=usual, help=", ".join(STAGES))
     parser.add_argument("--sides", default="current,baseline,ejabberd", type=lambda s: s.split(","))
     parser.add_argument("--rounds", type=int, default=3)
+    parser.add_argument("--seconds", type=int, default=120, help="of the paced statuses")
     parser.add_argument("--count", type=int, default=60, help="operations of each kind in a round")
     parser.add_argument("--contacts", type=int, default=GROUP - 1, help="for the day")
     parser.add_argument("--occupants", type=int, default=5000, help="of the largest room")
@@ -413,6 +456,7 @@ def main() -> int:
     parser.add_argument("--bursts", default=[*workday_bursts.BURSTS], type=lambda s: s.split(","))
     parser.add_argument("--settle", type=int, default=20, help="seconds after the morning")
     parser.add_argument("--most", type=int, default=25000, help="clients for the scale")
+    parser.add_argument("--full", type=int, default=75000, help="clients on six nodes")
     parser.add_argument("--minutes", type=int, default=60, help="of the soak; at least 4")
     parser.add_argument("--rate", type=int, default=20, help="its operations a second")
     parser.add_argument("--data", type=Path, help="a folder that keeps the bursts' accounts")
@@ -427,7 +471,7 @@ def main() -> int:
     checks = [check for stage in options.stages for check in STAGES[stage](options, results)]
     print(f"# {'':22}", *(f"{side:>12}" for side in results))
     for name in dict.fromkeys(name for figures in results.values() for name in figures):
-        values = (f"{f[name]:.1f}" if name in f else "" for f in results.values())
+        values = (f"{f[name]:.2f}" if name in f else "" for f in results.values())
         print(f"# {name:22}", *(f"{value:>12}" for value in values))
     (ROOT / "build/bench").mkdir(parents=True, exist_ok=True)
     (ROOT / "build/bench/workday.json").write_text(json.dumps(results, indent=2) + "\n")

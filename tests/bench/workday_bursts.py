@@ -4,6 +4,7 @@
 import contextlib
 import json
 import os
+import re
 import signal
 import subprocess
 import threading
@@ -14,6 +15,8 @@ from typing import Any
 
 import machine
 from matrix import DAILY
+from provisioning import web_session
+from server import ADMIN_PORT
 
 Figures = dict[str, Any]
 BYSTANDERS, BYSTANDER_RATE = 8, 50  # messages a second over all pairs
@@ -22,6 +25,20 @@ LIMIT_S = 7200
 BURSTS = {"login": 0, "status": 4, "resume": 0, "relogin": 0, "room": 1, "logout": 2}
 FAILOVERS = ("resume", "relogin")
 FAULTS = ("wrong", "without_items", "failed", "bystander_faults")
+
+COUNTERS = ("allocations", "xmpp_writes", "xmpp_ack_requests")
+
+
+def counters(nodes: list[Any]) -> dict[str, float]:
+    """The sums of those metrics that the nodes have."""
+    sums: dict[str, float] = {}
+    for node in nodes:
+        with web_session(node) as session:
+            text = session.get(f"https://{node.address}:{ADMIN_PORT}/metrics", timeout=120).text
+        for name, value in re.findall(r"(?m)^presenced_(\w+)_total (\S+)", text):
+            if name in COUNTERS:
+                sums[name] = sums.get(name, 0) + float(value)
+    return sums
 
 
 def cpu_seconds(pids: list[int]) -> float:
@@ -95,24 +112,29 @@ class Crowd:
             process.stdin.write(f"{line}\n".encode())
         answers = [json.loads(process.stdout.readline()) for process in self.processes]
         return {
-            key: max(a[key] for a in answers) if key == "seconds" else sum(a[key] for a in answers)
+            key: (max if key.endswith(("seconds", "_ms")) else sum)(a[key] for a in answers)
             for key in answers[0]
         }
 
-    def burst(self, name: str, number: int) -> Figures:
-        """A failover kills a follower, so that it includes no election, and starts it again."""
+    def burst(self, name: str, number: int, restarts: bool = True) -> Figures:
+        """A failover kills a follower, so that it includes no election. The counters are those of
+        one operation, and include the bystanders' share."""
         figures: Figures = {}
         victim = self.cluster.followers()[FAILOVERS.index(name)] if name in FAILOVERS else None
+        is_ours = self.cluster.kind == "presenced"
+        counted = [node for node in self.cluster.living() if node != victim] if is_ours else []
+        before = counters(counted)
         with watched(self.cluster, self.users, figures, victim):
             if victim:
                 victim.process.send_signal(signal.SIGSTOP)  # it must not see its clients leave
                 self.ask(f"{name} {self.cluster.nodes.index(victim)}")
                 victim.kill()
             figures |= self.ask("" if victim else f"{name} {number}")
-        if victim:
+        count = max(figures["operations"], 1)
+        figures |= {key: (now - before[key]) / count for key, now in counters(counted).items()}
+        if victim and restarts:
             victim.start()
             self.cluster.wait_well(300)
-        count = max(figures["operations"], 1)
         figures["failed"] += count - figures["resumed"] if name == "resume" else 0
         figures["faults"] = sum(figures[key] for key in FAULTS)
         figures |= {"cpu_ms": 1000 * figures["cpu_s"] / count, "each": figures["stanzas"] / count}

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "base/sys/prng.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/macros.h"
@@ -25,14 +26,15 @@ struct bursts_client {
     int32_t owed;         /* answers and room messages that it still waits for */
     uint32_t event_count; /* PEP events of this session */
     uint64_t paused_us;
+    uint32_t arrival; /* the client that logs in at this position */
 };
 
 struct bursts {
     struct load_views views;
-    uint32_t operation_count, resumed_count;
-    uint32_t next_paused; /* the slow readers before this client read again */
+    uint32_t operation_count, resumed_count, viewer_count;
+    uint32_t next_paused; /* the slow readers before this position read again */
     bool is_slow, counts_messages;
-    uint64_t random;
+    struct prng prng;
     struct bursts_client clients[];
 };
 
@@ -99,8 +101,9 @@ static void bursts_online(struct load_world *w, struct load_client *c)
     if (c->is_resumed)
         return;
     load_views_forget(&b->views, c->index);
-    *own = (struct bursts_client){
-        .last_status = own->last_status, .owed = 2, .paused_us = w->crowd.hub.now_us};
+    own->owed = 2;
+    own->event_count = 0;
+    own->paused_us = w->crowd.hub.now_us;
     load_client_send(c, "<iq type='get' id='owed'><query xmlns='jabber:iq:roster'/></iq>");
     bursts_show_status(w, c, true);
     if (b->is_slow)
@@ -133,10 +136,11 @@ static int bursts_turn(struct load_world *w)
 {
     struct bursts *b = bursts_of(w);
     for (; b->is_slow && b->next_paused < w->client_count; b->next_paused++) {
-        if (!w->clients[b->next_paused].line.is_paused ||
-            w->crowd.hub.now_us < b->clients[b->next_paused].paused_us + BURSTS_SLOW_US)
+        const uint32_t i = b->clients[b->next_paused].arrival;
+        if (!w->clients[i].line.is_paused ||
+            w->crowd.hub.now_us < b->clients[i].paused_us + BURSTS_SLOW_US)
             break;
-        bursts_pause(&w->clients[b->next_paused], false);
+        bursts_pause(&w->clients[i], false);
     }
     return load_world_turn(w, w->crowd.hub.now_us + BURSTS_TURN_US);
 }
@@ -198,17 +202,18 @@ static int bursts_prepare(struct load_world *w, uint32_t unused)
     return rc;
 }
 
-/* All who are offline log in or resume, --inflight at a time. With is_slow, nobody may be
- * online. */
+/* All who are offline log in or resume, in random order and --inflight at a time. With is_slow,
+ * nobody may be online. */
 static int bursts_log_in(struct load_world *w, uint32_t is_slow)
 {
     struct bursts *b = bursts_of(w);
     int rc = 0;
     b->is_slow = is_slow;
     for (uint32_t i = 0; i < w->client_count && rc == 0; i++) {
-        if (w->clients[i].stage != LOAD_CLIENT_GONE)
+        struct load_client *c = &w->clients[b->clients[i].arrival];
+        if (c->stage != LOAD_CLIENT_GONE)
             continue;
-        load_world_start(w, &w->clients[i]);
+        load_world_start(w, c);
         b->operation_count++;
         while (rc == 0 && w->signing >= w->options->inflight)
             rc = bursts_turn(w);
@@ -273,13 +278,28 @@ static int bursts_mix(struct load_world *w, uint32_t unused)
     (void)unused;
     for (; rc == 0 && b->operation_count < o->seconds_ms / 1000 * o->rate;
          b->operation_count++) {
-        b->random = b->random * 6364136223846793005ULL + 1442695040888963407ULL;
-        struct load_client *c = &w->clients[(b->random >> 32) % w->client_count];
+        struct load_client *c = &w->clients[prng_next(&b->prng) % w->client_count];
         if (c->stage == LOAD_CLIENT_GONE)
             load_world_start(w, c);
         else if (load_client_is_online(c))
             actions[b->operation_count % COUNT_OF(actions)](w, c);
         rc = load_world_run(w, begun_us + b->operation_count * 1000000ULL / o->rate);
+    }
+    return rc;
+}
+
+/* For --seconds, a random client changes its status at this interval. All are online. */
+static int bursts_pace(struct load_world *w, uint32_t interval_ms)
+{
+    struct bursts *b = bursts_of(w);
+    const uint64_t begun_us = w->crowd.hub.now_us;
+    int rc = interval_ms ? 0 : ERR_INVALID;
+    while (rc == 0 && b->operation_count < w->options->seconds_ms / interval_ms) {
+        const uint32_t i = (uint32_t)(prng_next(&b->prng) % w->client_count);
+        b->views.clients[i].changed_us = load_hub_clock_us();
+        b->viewer_count += load_views_count_viewers(&b->views, i);
+        bursts_change_status(w, &w->clients[i]);
+        rc = load_world_run(w, begun_us + ++b->operation_count * 1000ULL * interval_ms);
     }
     return rc;
 }
@@ -294,15 +314,18 @@ static const struct bursts_kind {
     {"resume", bursts_resume, NULL},      {"relogin", bursts_log_in_anew, NULL},
     {"mixed", bursts_mix, NULL},          {"status", NULL, bursts_change_status},
     {"room", NULL, bursts_write_to_room}, {"logout", NULL, bursts_leave},
+    {"paced", bursts_pace, NULL},
 };
 
 static int bursts_measure(struct load_world *w, const struct bursts_kind *kind, uint32_t number)
 {
     struct bursts *b = bursts_of(w);
     const uint64_t begun_us = load_hub_clock_us(), stanzas = w->stanzas, failed = w->failed;
+    const uint64_t writes = w->crowd.hub.record_count;
     uint32_t wrong = 0, without_items = 0;
 
-    b->operation_count = b->resumed_count = b->next_paused = 0;
+    b->operation_count = b->resumed_count = b->viewer_count = b->next_paused = 0;
+    b->views.latency = (struct load_histogram){0};
     b->is_slow = false;
     b->counts_messages = kind->each == bursts_write_to_room;
     int rc = kind->all ? kind->all(w, number) : 0;
@@ -319,16 +342,21 @@ static int bursts_measure(struct load_world *w, const struct bursts_kind *kind, 
     if (rc == 0)
         rc = load_world_quiet(w, BURSTS_QUIET_US, BURSTS_STALL_US);
     for (uint32_t i = 0; i < w->client_count; i++) {
+        b->views.clients[i].changed_us = 0;
         wrong += !bursts_is_settled(w, i);
         without_items += !bursts_has_items(w, i);
         /* The next burst neither awaits nor counts the missing items again. */
         b->clients[i].event_count = LOAD_DAY_PEP_NODES * w->options->group;
     }
     (void)printf("{\"operations\": %u, \"resumed\": %u, \"seconds\": %.3f, \"stanzas\": %llu, "
-                 "\"wrong\": %u, \"without_items\": %u, \"failed\": %llu}\n",
+                 "\"wrong\": %u, \"without_items\": %u, \"failed\": %llu, \"writes\": %llu, "
+                 "\"viewers\": %u, \"status_p50_ms\": %.3f, \"status_p99_ms\": %.3f}\n",
                  b->operation_count, b->resumed_count, (double)took_us / 1e6,
                  (unsigned long long)(w->stanzas - stanzas), wrong, without_items,
-                 (unsigned long long)(w->failed - failed) + (rc < 0));
+                 (unsigned long long)(w->failed - failed) + (rc < 0),
+                 (unsigned long long)(w->crowd.hub.record_count - writes), b->viewer_count,
+                 (double)load_histogram_at(&b->views.latency, 0.5) / 1e3,
+                 (double)load_histogram_at(&b->views.latency, 0.99) / 1e3);
     (void)fflush(stdout);
     return rc;
 }
@@ -343,6 +371,16 @@ static int bursts_obey(struct load_world *w, const char *line)
     return ERR_INVALID;
 }
 
+/* The order is the same in each run. */
+static void bursts_shuffle(struct bursts *b, uint32_t count)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        const uint32_t k = (uint32_t)(prng_next(&b->prng) % (i + 1));
+        b->clients[i].arrival = b->clients[k].arrival;
+        b->clients[k].arrival = i;
+    }
+}
+
 int load_bursts_run(struct load_world *w, const struct load_options *o)
 {
     char line[64];
@@ -352,6 +390,8 @@ int load_bursts_run(struct load_world *w, const struct load_options *o)
         return rc < 0 ? rc : ERR_INVALID;
     w->events = &bursts_events;
     load_views_init(&bursts_of(w)->views, w);
+    prng_seed(&bursts_of(w)->prng, o->first);
+    bursts_shuffle(bursts_of(w), o->users);
     (void)setvbuf(stdin, NULL, _IONBF, 0);
     while (rc == 0) {
         if (poll(&(struct pollfd){.fd = STDIN_FILENO, .events = POLLIN}, 1, 0) < 1)

@@ -271,6 +271,7 @@ void load_day_open_window(struct load_world *w)
     (void)load_world_quiet(w, DAY_QUIET_US,
                            DAY_QUIET_MAX_US); /* the next turn repeats an error */
     d->stanzas_before = w->stanzas;
+    d->writes_before = w->crowd.hub.record_count;
     load_world_begin(w);
 }
 
@@ -282,19 +283,25 @@ int load_day_close_window(struct load_world *w)
     d->phase.cpu_us += w->gauge_end.user_us + w->gauge_end.sys_us - w->gauge_begin.user_us -
                        w->gauge_begin.sys_us;
     d->phase.stanzas += w->stanzas - d->stanzas_before;
+    d->phase.writes += w->crowd.hub.record_count - d->writes_before;
     return rc;
 }
 
 void load_day_report(struct load_world *w, const char *name, uint64_t operation_count)
 {
     struct load_day *d = w->scenario;
+    const struct {
+        const char *name;
+        uint64_t total;
+    } counts[] = {{"cpu_us", d->phase.cpu_us},
+                  {"stanzas", d->phase.stanzas},
+                  {"writes", d->phase.writes}};
     char field[64];
-    (void)snprintf(field, sizeof(field), "%s_cpu_us", name);
-    load_report_number(w, field,
-                       load_report_each((double)d->phase.cpu_us, (double)operation_count));
-    (void)snprintf(field, sizeof(field), "%s_stanzas", name);
-    load_report_number(w, field,
-                       load_report_each((double)d->phase.stanzas, (double)operation_count));
+    for (size_t i = 0; i < COUNT_OF(counts); i++) {
+        (void)snprintf(field, sizeof(field), "%s_%s", name, counts[i].name);
+        load_report_number(w, field,
+                           load_report_each((double)counts[i].total, (double)operation_count));
+    }
     (void)snprintf(field, sizeof(field), "%s_", name);
     load_report_latency(w->extra, field, &d->phase.latency);
     d->phase = (struct load_day_phase){0};

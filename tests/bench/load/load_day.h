@@ -24,9 +24,9 @@ struct load_day {
     bool keeps_rooms;    /* new rooms are persistent */
     struct load_day_phase {
         struct load_histogram latency;
-        uint64_t cpu_us, stanzas;
+        uint64_t cpu_us, stanzas, writes;
     } phase;
-    uint64_t stanzas_before;
+    uint64_t stanzas_before, writes_before;
 };
 
 /* The world's scenario is a load_day, followed by `extra` bytes for the caller. */
@@ -63,5 +63,5 @@ int load_day_finish(struct load_world *w, uint64_t begun_us);
 /* A phase has one or more windows. A window includes the work that follows its operations. */
 void load_day_open_window(struct load_world *w);
 int load_day_close_window(struct load_world *w);
-/* Reports NAME_cpu_us, NAME_stanzas, NAME_p50_ms and so on, and begins the next phase. */
+/* Reports NAME_cpu_us, NAME_stanzas, NAME_writes and latencies, and begins the next phase. */
 void load_day_report(struct load_world *w, const char *name, uint64_t operation_count);

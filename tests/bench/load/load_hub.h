@@ -29,6 +29,7 @@ struct load_hub {
     const char *group;      /* negotiated in the last TLS handshake; NULL before the first */
     bool has_tickets;       /* lines resume their last TLS session */
     uint32_t resumed_count; /* handshakes that did */
+    uint64_t record_count;  /* TLS records received: one for each write of up to 16 KiB */
     struct scratch_bio *scratch;
     const struct load_hub_events *events;
     struct load_line **lines, **dirty;

@@ -254,9 +254,11 @@ static void line_decrypt(struct load_line *line)
 {
     struct scratch_bio *s = line->hub->scratch;
     size_t size = 0;
-    while (SSL_read_ex(line->ssl, s->plain, sizeof(s->plain), &size) == 1)
+    while (SSL_read_ex(line->ssl, s->plain, sizeof(s->plain), &size) == 1) {
+        line->hub->record_count++;
         if (!line_cut(line, span_of(s->plain, size)))
             return;
+    }
     const bool is_dry = SSL_get_error(line->ssl, 0) == SSL_ERROR_WANT_READ;
     if (!line_send_scratch(line))
         return;

@@ -70,6 +70,9 @@ bool load_views_note(struct load_views *v, uint32_t client, struct span presence
         views_number(is_room ? span_from(from, span_index(from, '/') + 1) : from) - o->first;
     const uint16_t status = views_status(presence);
 
+    if (sender < v->world->client_count && v->clients[sender].changed_us &&
+        v->clients[sender].status == status)
+        load_histogram_add(&v->latency, load_hub_clock_us() - v->clients[sender].changed_us);
     if (!is_room) {
         c->contacts[sender % o->group] = status;
         return sender / o->group == client / o->group;
@@ -81,6 +84,29 @@ bool load_views_note(struct load_views *v, uint32_t client, struct span presence
         return false;
     c->occupants[layer][v->clients[sender].seats[layer]] = status;
     return c->rooms[layer] == number && v->clients[sender].rooms[layer] == number;
+}
+
+/* Returns whether this count meets the online client for the first time. */
+static bool views_count(struct load_views *v, uint32_t client)
+{
+    const bool is_new = v->clients[client].counted != v->count_number;
+    v->clients[client].counted = v->count_number;
+    return is_new && v->clients[client].status;
+}
+
+uint32_t load_views_count_viewers(struct load_views *v, uint32_t client)
+{
+    const uint32_t group = v->world->options->group;
+    uint32_t count = 0;
+    v->count_number++;
+    for (uint32_t i = 0; i < group; i++)
+        count += views_count(v, client / group * group + i);
+    for (uint32_t layer = 0; layer < LOAD_DAY_ROOMS; layer++) {
+        const struct load_views_room *room = &v->rooms[v->clients[client].rooms[layer]];
+        for (uint32_t i = 0; i < room->count; i++)
+            count += views_count(v, room->members[i]);
+    }
+    return count;
 }
 
 uint32_t load_views_wrong(const struct load_views *v, uint32_t client)

@@ -13,6 +13,8 @@ enum {
 
 struct load_views_client {
     uint16_t status;
+    uint64_t changed_us;            /* when it sent that status; 0: it is not timed */
+    uint32_t counted;               /* see load_views_count_viewers() */
     uint32_t rooms[LOAD_DAY_ROOMS]; /* indexes into load_views.rooms */
     uint8_t seats[LOAD_DAY_ROOMS];  /* its position among each room's members */
     uint16_t occupants[LOAD_DAY_ROOMS][LOAD_VIEWS_SEATS];
@@ -28,6 +30,8 @@ struct load_views {
     const struct load_world *world;
     struct load_views_client *clients;
     struct load_views_room *rooms;
+    struct load_histogram latency; /* of the deliveries of timed statuses */
+    uint32_t count_number;
 };
 
 void load_views_init(struct load_views *v, const struct load_world *w);
@@ -38,6 +42,9 @@ void load_views_forget(struct load_views *v, uint32_t client);
 
 /* Records a presence stanza. Returns false if its sender is no contact or occupant. */
 bool load_views_note(struct load_views *v, uint32_t client, struct span presence);
+
+/* How many online clients see this client's status, including itself. */
+uint32_t load_views_count_viewers(struct load_views *v, uint32_t client);
 
 /* How many of the statuses that the client knows differ from the true ones. */
 uint32_t load_views_wrong(const struct load_views *v, uint32_t client);
