@@ -4,6 +4,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
+#include "replication/log/store_metrics.h"
 #include "replication/read/read_node.h"
 #include "replication/read/read_peer.h"
 #include "replication/state/deleted_range.h"
@@ -39,6 +40,7 @@ void *apply_unpack(struct apply *a, struct span bytes, const ProtobufCMessageDes
     ProtobufCAllocator allocator = {apply_allocate, apply_deallocate, a->arena};
     void *row =
         protobuf_c_message_unpack(type, &allocator, bytes.size, (const uint8_t *)bytes.ptr);
+    store_metrics_count(STORE_METRICS_DECODE);
     if (!row)
         apply_fail(a, ERR_CORRUPT);
     return row;

@@ -1,7 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "replication/log/store_metrics.h"
 
+#include <pthread.h>
+
 #include "base/sys/metric.h"
+
+static pthread_once_t accesses_once = PTHREAD_ONCE_INIT;
+static struct metric *accesses[STORE_METRICS_ACCESSES]; /* written once, before its first use */
 
 void store_metrics_init(struct store_metrics *m)
 {
@@ -27,4 +32,22 @@ void store_metrics_note(const struct store_metrics *m, enum store_metrics_result
 void store_metrics_took(struct metric *histogram, uint64_t from_us, uint64_t to_us)
 {
     metric_observe(histogram, (double)(to_us - from_us) / 1e6);
+}
+
+static void store_metrics_register(void)
+{
+    static const char reads[] = "Reads of the state database that reached RocksDB.";
+
+    accesses[STORE_METRICS_WRITE] = metric_counter(
+        "store_written_rows_total", "Rows of the state that log entries wrote or deleted.");
+    accesses[STORE_METRICS_GET] = metric_counter("store_reads_total", reads, "kind", "get");
+    accesses[STORE_METRICS_SEEK] = metric_counter("store_reads_total", reads, "kind", "seek");
+    accesses[STORE_METRICS_DECODE] =
+        metric_counter("store_decoded_rows_total", "Rows of the state that were decoded.");
+}
+
+void store_metrics_count(enum store_metrics_access access)
+{
+    (void)pthread_once(&accesses_once, store_metrics_register);
+    metric_add(accesses[access], 1);
 }

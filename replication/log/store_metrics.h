@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Store metrics: proposal outcomes, commit latency and log sync latency. Initialized once; used
- * by the replication thread and the log writer. */
+ * by the replication thread and the log writer. Also counts the accesses to the state. */
 #pragma once
 
 #include <stdint.h>
@@ -28,3 +28,14 @@ void store_metrics_note(const struct store_metrics *m, enum store_metrics_result
 
 /* Records one duration, given monoclock_us() at its start and at its end. */
 void store_metrics_took(struct metric *histogram, uint64_t from_us, uint64_t to_us);
+
+enum store_metrics_access {
+    STORE_METRICS_WRITE, /* a put or a delete */
+    STORE_METRICS_GET,   /* in RocksDB, like the next */
+    STORE_METRICS_SEEK,
+    STORE_METRICS_DECODE,
+    STORE_METRICS_ACCESSES
+};
+
+/* Counts one access to the state. Any thread. */
+void store_metrics_count(enum store_metrics_access access);

@@ -4,6 +4,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
+#include "replication/read/read_core.h"
 #include "replication/read/read_cursor.h"
 #include "replication/read/read_history.h"
 #include "replication/state/statedb_scan.h"
@@ -116,8 +117,7 @@ int archive_scan_stamp(const struct archive_range *r, struct span value, uint64_
         *ret_us = keyspace_tail_u64(value, sizeof(uint64_t));
         return 0;
     }
-    READ_OWNED Store__ArchiveRow *row =
-        store__archive_row__unpack(NULL, value.size, (const uint8_t *)value.ptr);
+    READ_OWNED Store__ArchiveRow *row = READ_UNPACK(NULL, value, store__archive_row);
     if (!row)
         return ERR_CORRUPT;
     *ret_us = row->stamp_us;

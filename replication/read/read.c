@@ -301,8 +301,7 @@ uint64_t read_mark(const struct statedb_view *view, struct span session_id, uint
     keyspace_mark(&key, KEYSPACE_GROUP, session_id, seq - number);
     if (statedb_get(view, KEYSPACE_MARKS, strbuf_span(&key), &value) < 1)
         return 0;
-    READ_OWNED Store__MarkRow *row =
-        store__mark_row__unpack(NULL, value.size, (uint8_t *)value.data);
+    READ_OWNED Store__MarkRow *row = READ_UNPACK(NULL, strbuf_span(&value), store__mark_row);
     if (!row)
         return 0;
     for (size_t i = 0; i < row->n_seqs && i < row->n_messages; i++)

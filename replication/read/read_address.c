@@ -4,6 +4,7 @@
 #include "base/util/arena.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
+#include "replication/read/read_core.h"
 #include "replication/read/read_purge.h"
 #include "replication/state/keyspace.h"
 #include "replication/state/statedb.h"
@@ -26,13 +27,10 @@ int read_address(const struct statedb_view *view, struct span address, struct ar
                  Store__AddressRow **ret_row)
 {
     CLEANUP(strbuf_done) struct strbuf key = {0}, value = {0};
-    ProtobufCAllocator allocator = {arena_on_allocate, arena_on_free, arena};
 
     read_address_key(&key, KEYSPACE_GROUP, address);
     const int rc = statedb_get(view, KEYSPACE_CLUSTER, strbuf_span(&key), &value);
-    *ret_row = rc == 1 ? store__address_row__unpack(&allocator, value.size,
-                                                    (const uint8_t *)value.data)
-                       : NULL;
+    *ret_row = rc == 1 ? READ_UNPACK(arena, strbuf_span(&value), store__address_row) : NULL;
     if (*ret_row)
         return 1;
     *ret_row = arena_zeroed(arena, sizeof(**ret_row));

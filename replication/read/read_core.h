@@ -15,6 +15,10 @@ struct statedb_view;
 /* The cursor's next row, or NULL. message: see row_type.h. */
 #define READ_NEXT(cursor, message) ROW_TYPE_CALL(message, read_cursor_next_row, cursor)
 
+/* The row in these bytes, or NULL. Without an arena, READ_OWNED can free it. */
+#define READ_UNPACK(arena, bytes, message)                                                     \
+    ROW_TYPE_CALL(message, read_cursor_unpack_in, arena, bytes)
+
 /* As keyspace_text_at(), for a text that follows a tag. */
 static inline struct span read_tagged_text(struct span key, unsigned nth)
 {

@@ -4,8 +4,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/util/arena.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
+#include "replication/log/store_metrics.h"
 #include "replication/state/statedb_scan.h"
 
 /* Rows use the plain allocator, which aborts on failure, so free_unpacked(row, NULL) can free
@@ -26,6 +28,18 @@ ProtobufCMessage *read_cursor_unpack(const ProtobufCMessageDescriptor *type, str
 {
     static ProtobufCAllocator allocator = {cursor_allocate, cursor_deallocate, NULL};
 
+    store_metrics_count(STORE_METRICS_DECODE);
+    return protobuf_c_message_unpack(type, &allocator, bytes.size, (const uint8_t *)bytes.ptr);
+}
+
+void *read_cursor_unpack_in(struct arena *arena, struct span bytes,
+                            const ProtobufCMessageDescriptor *type)
+{
+    ProtobufCAllocator allocator = {arena_on_allocate, arena_on_free, arena};
+
+    if (!arena)
+        return read_cursor_unpack(type, bytes);
+    store_metrics_count(STORE_METRICS_DECODE);
     return protobuf_c_message_unpack(type, &allocator, bytes.size, (const uint8_t *)bytes.ptr);
 }
 

@@ -22,6 +22,7 @@
 #include "base/util/strbuf.h"
 #include "replication/state/keyspace.h"
 
+struct arena;
 struct statedb_scan;
 struct statedb_view;
 
@@ -72,3 +73,6 @@ void read_cursor_done(void *iterator);
 
 /* Unpacks a row that READ_OWNED can free. Returns NULL if the bytes are malformed. */
 ProtobufCMessage *read_cursor_unpack(const ProtobufCMessageDescriptor *type, struct span bytes);
+/* The same in an arena, unless that is NULL. Use READ_UNPACK(). */
+void *read_cursor_unpack_in(struct arena *arena, struct span bytes,
+                            const ProtobufCMessageDescriptor *type);

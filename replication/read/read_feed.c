@@ -6,6 +6,7 @@
 #include "base/util/cursor.h"
 #include "base/util/err.h"
 #include "replication/read/read.h"
+#include "replication/read/read_cursor.h"
 #include "replication/read/routing.h"
 #include "replication/read/row_type.h"
 #include "replication/state/keyspace.h"
@@ -83,8 +84,7 @@ static int feed_merge_end(struct feed_merge *m, int rc)
 static void *feed_unpack(struct feed_merge *m, struct span bytes,
                          const ProtobufCMessageDescriptor *type)
 {
-    ProtobufCAllocator allocator = {arena_on_allocate, arena_on_free, &m->arena};
-    return protobuf_c_message_unpack(type, &allocator, bytes.size, (const uint8_t *)bytes.ptr);
+    return read_cursor_unpack_in(&m->arena, bytes, type);
 }
 
 /* ---- Rows derived from messages ---------------------------------------------------------- */

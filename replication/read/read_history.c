@@ -6,6 +6,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "proto/archive/message_text.h"
+#include "replication/read/read_core.h"
 #include "replication/read/read_room.h"
 #include "replication/state/statedb.h"
 #include "replication/state/statedb_scan.h"
@@ -69,7 +70,7 @@ int read_history_places(const struct statedb_view *view, uint64_t time_us, uint6
     if (rc != 1)
         return rc;
     READ_OWNED Store__ImportedRow *row =
-        store__imported_row__unpack(NULL, value.size, (const uint8_t *)value.data);
+        READ_UNPACK(NULL, strbuf_span(&value), store__imported_row);
     if (!row)
         return ERR_CORRUPT;
     return (row->sender ? 1 : 0) | (row->recipient ? 2 : 0) | (row->record ? 4 : 0);
@@ -80,7 +81,6 @@ int read_history_imports(const struct statedb_view *view, uint64_t from_us,
 {
     CLEANUP(strbuf_done) struct strbuf lower = {0}, upper = {0};
     CLEANUP(arena_done) struct arena arena = {0};
-    ProtobufCAllocator allocator = {arena_on_allocate, arena_on_free, &arena};
     struct statedb_scan *scan = NULL;
     struct span key, value;
 
@@ -90,8 +90,7 @@ int read_history_imports(const struct statedb_view *view, uint64_t from_us,
                                strbuf_span(&upper), false, &scan);
     while (rc == 0 && statedb_scan_next(scan, &key, &value)) {
         arena_reset(&arena);
-        const Store__ImportedRow *row =
-            store__imported_row__unpack(&allocator, value.size, (const uint8_t *)value.ptr);
+        const Store__ImportedRow *row = READ_UNPACK(&arena, value, store__imported_row);
         if (!row)
             rc = ERR_CORRUPT;
         else if (!each(keyspace_tail_u64(key, PAST_SUFFIX),

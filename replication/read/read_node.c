@@ -62,8 +62,7 @@ int read_node_authority(const struct statedb_view *view, Store__AuthorityRow **r
     const int rc = statedb_get(view, KEYSPACE_CLUSTER, strbuf_span(&key), &value);
     if (rc != 1)
         return rc;
-    Store__AuthorityRow *row =
-        store__authority_row__unpack(NULL, value.size, (const uint8_t *)value.data);
+    Store__AuthorityRow *row = READ_UNPACK(NULL, strbuf_span(&value), store__authority_row);
     if (!row)
         return ERR_CORRUPT;
     *ret_row = row;
@@ -91,8 +90,7 @@ int read_node_token(const struct statedb_view *view, struct span hash,
     const int rc = statedb_get(view, KEYSPACE_CLUSTER, strbuf_span(&key), &value);
     if (rc != 1)
         return rc;
-    Store__JoinTokenRow *row =
-        store__join_token_row__unpack(NULL, value.size, (const uint8_t *)value.data);
+    Store__JoinTokenRow *row = READ_UNPACK(NULL, strbuf_span(&value), store__join_token_row);
     if (!row)
         return ERR_CORRUPT;
     *ret_row = row;

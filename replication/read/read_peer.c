@@ -7,6 +7,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "replication/read/read_core.h"
+#include "replication/read/read_cursor.h"
 #include "replication/read/row_type.h"
 #include "replication/state/keyspace.h"
 #include "replication/state/statedb.h"
@@ -42,8 +43,7 @@ void read_peer_entry_key(struct strbuf *key, uint64_t peer, Peering__DirectoryEn
 static void *peer_row_unpack(struct span bytes, struct arena *arena,
                              const ProtobufCMessageDescriptor *type)
 {
-    ProtobufCAllocator allocator = {arena_on_allocate, arena_on_free, arena};
-    return protobuf_c_message_unpack(type, &allocator, bytes.size, (const uint8_t *)bytes.ptr);
+    return read_cursor_unpack_in(arena, bytes, type);
 }
 
 static void *peer_row_at(const struct statedb_view *view, const struct strbuf *key,

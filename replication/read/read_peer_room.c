@@ -2,6 +2,7 @@
 #include "replication/read/read_peer_room.h"
 
 #include "base/util/cleanup.h"
+#include "replication/read/read_core.h"
 #include "replication/state/keyspace.h"
 #include "replication/state/statedb.h"
 #include "replication/state/statedb_scan.h"
@@ -46,14 +47,12 @@ Store__PeerRoomEntryRow *read_peer_room_unanswered(const struct statedb_view *vi
                                                    uint64_t peer, struct span room,
                                                    struct span address, struct arena *arena)
 {
-    ProtobufCAllocator allocator = {arena_on_allocate, arena_on_free, arena};
     struct statedb_scan *scan = peer_room_scan(view, peer, room);
     Store__PeerRoomEntryRow *found = NULL;
     struct span key, value;
 
     while (!found && scan && statedb_scan_next(scan, &key, &value)) {
-        Store__PeerRoomEntryRow *row = store__peer_room_entry_row__unpack(
-            &allocator, value.size, (const uint8_t *)value.ptr);
+        Store__PeerRoomEntryRow *row = READ_UNPACK(arena, value, store__peer_room_entry_row);
         if (row && row->occupant &&
             (span_is_none(address) || span_is(address, row->occupant->address)))
             found = row;

@@ -61,14 +61,12 @@ static int privacy_read_stored(const struct statedb_view *view, struct span user
                                struct arena *arena, Store__PrivacyLists **ret_lists)
 {
     CLEANUP(strbuf_done) struct strbuf key = {0}, value = {0};
-    ProtobufCAllocator allocator = {arena_on_allocate, arena_on_free, arena};
 
     keyspace_pair(&key, KEYSPACE_GROUP, user, SPAN(""));
     const int rc = statedb_get(view, KEYSPACE_BLOCKS, strbuf_span(&key), &value);
     if (rc < 1)
         return rc;
-    const Store__BlockRow *row =
-        store__block_row__unpack(&allocator, value.size, (const uint8_t *)value.data);
+    const Store__BlockRow *row = READ_UNPACK(arena, strbuf_span(&value), store__block_row);
     *ret_lists = row ? row->privacy : NULL;
     return *ret_lists ? 1 : ERR_CORRUPT;
 }

@@ -35,14 +35,13 @@ int read_removal(const struct statedb_view *view, uint64_t id, struct arena *are
                  Store__RemovalRow **ret_row)
 {
     CLEANUP(strbuf_done) struct strbuf key = {0}, value = {0};
-    ProtobufCAllocator allocator = {arena_on_allocate, arena_on_free, arena};
 
     *ret_row = NULL;
     read_removal_key(&key, KEYSPACE_REMOVAL_ROW, id, NULL);
     const int rc = statedb_get(view, KEYSPACE_MENTIONS, strbuf_span(&key), &value);
     if (rc != 1)
         return rc;
-    *ret_row = store__removal_row__unpack(&allocator, value.size, (const uint8_t *)value.data);
+    *ret_row = READ_UNPACK(arena, strbuf_span(&value), store__removal_row);
     return *ret_row ? 1 : ERR_CORRUPT;
 }
 

@@ -202,7 +202,7 @@ static int roster_expand(struct roster_walk *w, struct span packed)
 {
     READ_OWNED
     Store__UserContactGroupsRow *groups =
-        store__user_contact_groups_row__unpack(NULL, packed.size, (const uint8_t *)packed.ptr);
+        READ_UNPACK(NULL, packed, store__user_contact_groups_row);
     int rc = groups ? 0 : ERR_CORRUPT;
     size_t scans = 0;
     uint64_t id = 0;
@@ -255,8 +255,7 @@ static bool roster_emit(struct roster_walk *w, const Store__RosterRow *stored)
 static int roster_take_stored(struct roster_walk *w, struct span contact, struct span packed)
 {
     READ_OWNED
-    Store__RosterRow *stored =
-        store__roster_row__unpack(NULL, packed.size, (const uint8_t *)packed.ptr);
+    Store__RosterRow *stored = READ_UNPACK(NULL, packed, store__roster_row);
 
     if (!stored)
         return ERR_CORRUPT;

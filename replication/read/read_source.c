@@ -3,6 +3,7 @@
 
 #include "base/util/cleanup.h"
 #include "replication/raft/command.h"
+#include "replication/read/read_core.h"
 #include "replication/read/read_cursor.h"
 #include "replication/read/read_history.h"
 #include "replication/state/keyspace.h"
@@ -42,7 +43,7 @@ static Store__SourceRow *source_read_row(const struct statedb_view *view,
     if (rc != 1)
         return rc == 0 ? row : NULL;
     READ_OWNED Store__SourceRow *stored =
-        store__source_row__unpack(NULL, value.size, (const uint8_t *)value.data);
+        READ_UNPACK(NULL, strbuf_span(&value), store__source_row);
     if (!stored)
         return NULL;
     row->as_of_us = stored->as_of_us;

@@ -7,6 +7,7 @@
 #include "base/util/mem.h"
 #include "proto/rpc/rpc_message.h"
 #include "replication/read/read.h"
+#include "replication/read/read_core.h"
 #include "replication/read/read_peer.h"
 #include "replication/read/read_team.h"
 #include "replication/read/routing.h"
@@ -71,22 +72,19 @@ static int wall_get(const struct statedb_view *view, enum keyspace_wall tag, str
 Store__WallHeadRow *read_wall_head(const struct statedb_view *view, struct arena *arena)
 {
     CLEANUP(strbuf_done) struct strbuf value = {0};
-    ProtobufCAllocator allocator = {arena_on_allocate, arena_on_free, arena};
 
     return wall_get(view, KEYSPACE_WALL_HEAD, SPAN_NONE, &value) == 1
-               ? store__wall_head_row__unpack(&allocator, value.size, (uint8_t *)value.data)
+               ? READ_UNPACK(arena, strbuf_span(&value), store__wall_head_row)
                : NULL;
 }
 
 Store__WallTableRow *read_wall_table(const struct statedb_view *view, struct arena *arena)
 {
     CLEANUP(strbuf_done) struct strbuf value = {0};
-    ProtobufCAllocator allocator = {arena_on_allocate, arena_on_free, arena};
 
     (void)wall_get(view, KEYSPACE_WALL_TABLE, SPAN_NONE, &value);
-    Store__WallTableRow *row =
-        store__wall_table_row__unpack(&allocator, value.size, (uint8_t *)value.data);
-    return row ? row : store__wall_table_row__unpack(&allocator, 0, NULL);
+    Store__WallTableRow *row = READ_UNPACK(arena, strbuf_span(&value), store__wall_table_row);
+    return row ? row : READ_UNPACK(arena, SPAN(""), store__wall_table_row);
 }
 
 Store__WallList *read_wall_own(const struct statedb_view *view, struct arena *arena)

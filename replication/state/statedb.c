@@ -9,6 +9,7 @@
 #include "base/util/cursor.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
+#include "replication/log/store_metrics.h"
 #include "replication/state/read_cache.h"
 #include "replication/state/statedb_core.h"
 #include "replication/state/statedb_scan.h"
@@ -145,6 +146,7 @@ static int get_from_base(const struct statedb_view *view, const struct statedb_d
                          enum keyspace_cf cf, struct span key, struct strbuf *ret_value)
 {
     char *error = NULL;
+    store_metrics_count(STORE_METRICS_GET);
     rocksdb_pinnableslice_t *found =
         rocksdb_get_pinned_cf(base->rocks.db, base->reading, statedb_disk_family(base, cf),
                               key.ptr, key.size, &error);
@@ -277,6 +279,7 @@ static void batch_set(struct statedb_batch *b, enum keyspace_cf cf, struct span 
     const uint64_t hash = row_table_hash(cf, key);
     row_table_prefetch(&b->db->rows, hash); /* for the commit */
     row_table_put(&b->rows, cf, key, hash, value, is_new);
+    store_metrics_count(STORE_METRICS_WRITE);
     if (cf == KEYSPACE_CLUSTER)
         b->level = 0;
 }

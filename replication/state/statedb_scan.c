@@ -2,6 +2,7 @@
 #include "replication/state/statedb_scan.h"
 
 #include "base/util/mem.h"
+#include "replication/log/store_metrics.h"
 #include "replication/state/statedb_core.h"
 
 enum { PIECE_ROWS_MAX = 64, SCAN_TABLES_MAX = 3 };
@@ -165,6 +166,7 @@ static void scan_leave_database(struct statedb_scan *s)
 /* The iterator borrows the bounds, which must not change until it is destroyed. */
 static void scan_open_iterator(struct statedb_scan *s)
 {
+    store_metrics_count(STORE_METRICS_SEEK);
     s->reading = rocksdb_readoptions_create();
     if (s->lower.size)
         rocksdb_readoptions_set_iterate_lower_bound(s->reading, s->lower.data, s->lower.size);

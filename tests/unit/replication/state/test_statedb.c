@@ -4,6 +4,7 @@
 #include <uv.h>
 
 #include "base/sys/faults.h"
+#include "base/sys/metric.h"
 #include "base/sys/prng.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
@@ -225,6 +226,28 @@ static void a_row_deleted_before_the_flush_is_never_written(void **state)
     assert_int_equal(statedb_batch_commit(b, 2, 1), 0);
     assert_row(f, statedb_view(f->db), "brief", NULL);
     assert_true(size > 0 && statedb_flush_size(f->db) == 0);
+}
+
+static void writes_and_disk_reads_are_counted(void **state)
+{
+    struct fixture *f = *state;
+    const double written = metric_sum("presenced_store_written_rows_total");
+    const double reads = metric_sum("presenced_store_reads_total");
+    struct statedb_batch *b = statedb_batch_begin(f->db);
+    put(b, "a", "1");
+    statedb_delete(b, KEYSPACE_USERS, SPAN("b"));
+    assert_int_equal(statedb_batch_commit(b, 1, 1), 0);
+    assert_row(f, statedb_view(f->db), "a", "1");
+    assert_int_equal(metric_sum("presenced_store_written_rows_total") - written, 2);
+    assert_int_equal(metric_sum("presenced_store_reads_total") - reads, 0);
+
+    assert_int_equal(statedb_flush_all(f->db), 0);
+    statedb_close(f->db);
+    open_state(f);
+    assert_row(f, statedb_view(f->db), "a", "1");
+    assert_row(f, statedb_view(f->db), "a", "1"); /* from the cache */
+    assert_scan(statedb_view(f->db), "a", "z", false, "a");
+    assert_int_equal(metric_sum("presenced_store_reads_total") - reads, 2);
 }
 
 enum { KEYS = 300, STEPS = 6000 };
@@ -494,6 +517,7 @@ int main(void)
         WITH_DB(a_range_is_deleted_with_what_the_batch_added),
         WITH_DB(changes_during_a_flush_are_kept),
         WITH_DB(a_row_deleted_before_the_flush_is_never_written),
+        WITH_DB(writes_and_disk_reads_are_counted),
         WITH_DB(scans_merge_memory_and_disk),
         WITH_DB(concurrent_readers_miss_no_row),
         WITH_DB(the_applied_index_matches_the_visible_rows),
