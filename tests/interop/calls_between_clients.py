@@ -12,6 +12,7 @@ from typing import Any, TypeVar
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
+import debian_13
 import web_client as chat
 from browser import Browser, Page
 from call_parties import BROWSER_OPTIONS, CAMERA, DEVICES, LIMIT_S, SCREEN, DinoParty, WebParty
@@ -99,10 +100,16 @@ def web_party(client: str, user: str) -> Iterator[WebParty]:
             yield own
 
 
+@functools.cache
+def dino_root() -> str:
+    """Debian 12's Dino 0.4 fails its DTLS handshake if media arrive before the last message."""
+    return started.enter_context(debian_13.desktop(*DinoParty.packages))
+
+
 @contextlib.contextmanager
 def dino_party(user: str, contact: str) -> Iterator[DinoParty]:
     with (
-        contextlib.closing(Desk(node(), place=among_clients())) as desk,
+        contextlib.closing(Desk(node(), dino_root(), among_clients())) as desk,
         described(DinoParty(desk, user, f"{contact}@{DOMAIN}")) as own,
     ):
         yield own
@@ -179,7 +186,7 @@ def make_call(clients: Sequence[str], pair: Sequence[Party], number: int) -> Non
     possible = [(side, source) for side, source in steps if source in pair[side].sources]
     is_added_by_browser = not any(sent) and clients[possible[0][0]] != "dino"
     for side, source in possible:
-        # Dino 0.4 closes its own camera if it joins a video that the other side has added.
+        # Dino 0.5 closes its own camera if it joins a video that the other side has added.
         if not (is_added_by_browser and clients[side] == "dino"):
             sent[side] ^= {source}
             print(f"#   {clients[side]} sends {sorted(sent[side])}", flush=True)
@@ -189,7 +196,7 @@ def make_call(clients: Sequence[str], pair: Sequence[Party], number: int) -> Non
 
 
 def make_calls(*clients: str) -> None:
-    """Dino 0.4 miscounts the uses of its camera after a call, so it starts anew for each."""
+    """Dino miscounts the uses of its camera after a call, so it starts anew for each."""
     rows = range(len(CALLS))
     for together in [[one] for one in rows] if "dino" in clients else [list(rows)]:
         with pair_of(*clients) as pair:

@@ -7,25 +7,22 @@ import functools
 import json
 import os
 import pathlib
-import shutil
 import sqlite3
-import subprocess
 import sys
-import tempfile
 import uuid
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
-from cases import Skip, case, expect, wait_for
+import debian_13
+from cases import case, expect, wait_for
 from desk import NOBODY, Desk
 from occupant import SERVICE, entered
 from people import bodies
 from provisioning import ctl_json
-from server import DOMAIN, PASSWORD, ROOT, Server
+from server import DOMAIN, PASSWORD, Server
 from wire import signed_in
 
 LIMIT_S = 90
-PACKAGES = "gajim,dino-im,dbus-x11,fonts-dejavu-core,adwaita-icon-theme,librsvg2-common"
 NEW_GROUP = """from gi.repository import Gio, GLib
 Gio.bus_get_sync(Gio.BusType.SESSION).call_sync("org.gajim.Gajim", "/org/gajim/Gajim",
     "org.gtk.Actions", "Activate", GLib.Variant("(sava{sv})",
@@ -35,14 +32,7 @@ to_close = contextlib.ExitStack()
 
 @functools.cache
 def site():
-    if os.geteuid() or not shutil.which("mmdebstrap"):
-        raise Skip("as root, install mmdebstrap: ./deploy/packages roots")
-    root = os.environ.get("PRESENCED_DEBIAN_13")  # one that is already made
-    if not root:
-        root = to_close.enter_context(tempfile.TemporaryDirectory(dir="/var/tmp"))
-        os.chmod(root, 0o755)
-        command = [ROOT / "deploy/debian/bootstrap", "trixie", root, f"--include={PACKAGES}"]
-        subprocess.run(command, check=True, capture_output=True)
+    root = to_close.enter_context(debian_13.desktop("gajim", "dino-im"))
     node = to_close.enter_context(contextlib.closing(Server())).start()
     node.add_users("alice", "bob", "carol")
     return node, to_close.enter_context(contextlib.closing(Desk(node, root)))

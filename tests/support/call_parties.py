@@ -3,7 +3,7 @@
 
 Each camera and each screen has one colour, so that the other party can tell which of them it shows.
 In a browser they are canvases, and the microphone is the browser's own fake device. Dino has
-PulseAudio's null source and null sink, and the camera of blue_camera.c.
+PulseAudio's null sink, and the camera and the microphone of call_devices.c.
 PRESENCED_PICTURES=FOLDER keeps Dino's screen after a failure.
 """
 
@@ -11,12 +11,11 @@ import array
 import json
 import os
 import pathlib
-import shutil
 import subprocess
 
 import web_client as chat
 from browser import Page
-from cases import Skip, expect, wait_for
+from cases import expect, wait_for
 from desk import SIZE, Desk, give
 from server import DOMAIN, ROOT
 
@@ -87,12 +86,11 @@ PULSEAUDIO = [
     *("pulseaudio", "-n", "--exit-idle-time=-1", "--disable-shm", "--realtime=no"),
     "--load=module-native-protocol-unix",
     "--load=module-null-sink sink_name=speaker rate=48000 channels=1 norewinds=1",
-    "--load=module-null-source rate=48000 channels=1",
 ]
 AUDIBLE = 300  # of a 16-bit sample
-# The places of Dino 0.4's buttons.
+# The places of Dino 0.5's buttons.
 CALL_MENU, AUDIO_CALL, VIDEO_CALL = (738, 28), (738, 86), (738, 112)
-MENU_SHADOW = (675, 150)  # black, because no compositor runs
+MENU_BORDER, BORDER_GREY = (738, 134), [225, 225, 225]
 CAMERA_BUTTON, HANG_UP_BUTTON = (480, 555), (550, 555)
 
 
@@ -103,10 +101,10 @@ def source_of(colour: list[int]) -> str | None:
     return None
 
 
-def install_camera(folder: pathlib.Path) -> None:
+def install_devices(folder: pathlib.Path) -> None:
     folder.mkdir(parents=True)
     flags = subprocess.check_output(["pkg-config", "--cflags", "--libs", "gstreamer-1.0"]).split()
-    source, plugin = ROOT / "tests/interop/blue_camera.c", folder / "libgstbluecamera.so"
+    source, plugin = ROOT / "tests/interop/call_devices.c", folder / "libgstcalldevices.so"
     subprocess.run(["cc", "-shared", "-fPIC", source, "-o", plugin, *flags], check=True)
 
 
@@ -173,17 +171,18 @@ class DinoParty:
     """It cannot share a screen."""
 
     sources: tuple[str, ...] = (CAMERA,)
+    packages = (
+        *("dino-im", "gstreamer1.0-plugins-good", "libglib2.0-bin"),
+        *("pulseaudio", "pulseaudio-utils"),
+    )
 
     def __init__(self, desk: Desk, user: str, contact: str) -> None:
-        programs = ("dino-im", "pulseaudio", "parec", "gdbus")
-        if not all(map(shutil.which, programs)):
-            raise Skip("run ./deploy/packages desktop")
         self.desk, self.user, self.jid = desk, user, f"{user}@{DOMAIN}"
         self.call_id = 0
         self.home: pathlib.Path = desk.home(user)
         desk.run(user, *PULSEAUDIO)
         wait_for("PulseAudio", (self.home / "pulse/native").exists, LIMIT_S)
-        install_camera(self.home / ".local/share/gstreamer-1.0/plugins")
+        install_devices(self.home / ".local/share/gstreamer-1.0/plugins")
         give(self.home / ".local")
         desk.start_dino(user, contact)
         self.main_windows = wait_for("Dino's window", lambda: desk.windows("Dino"), LIMIT_S)
@@ -209,7 +208,7 @@ class DinoParty:
     def call(self, jid: str, source: str | None = None) -> None:
         self.desk.front("Dino")
         self.desk.click(*CALL_MENU)
-        wait_for("the menu", lambda: self.desk.colour_at(*MENU_SHADOW) == [0, 0, 0], LIMIT_S)
+        wait_for("the menu", lambda: self.desk.colour_at(*MENU_BORDER) == BORDER_GREY, LIMIT_S)
         self.desk.click(*(VIDEO_CALL if source else AUDIO_CALL))
         self.next_call()
         self.fill_screen(wait_for("the call's window", self.call_windows, LIMIT_S).pop())

@@ -72,11 +72,12 @@ class Desk:
         return process
 
     def start_screen(self):
-        """Xvfb chooses a free display and tells its number."""
+        """Xvfb chooses a free display and tells its number. Without -noreset, it restarts when its
+        last client leaves, and drops a program that is just connecting."""
         read, write = os.pipe()
         width, height = SIZE
         self.spawn("Xvfb", "-displayfd", write, "-screen", 0, f"{width}x{height}x24", "-nolisten",
-                   "tcp", pass_fds=[write])
+                   "tcp", "-noreset", pass_fds=[write])
         os.close(write)
         with os.fdopen(read) as told:
             number = told.readline().strip()
@@ -108,14 +109,9 @@ class Desk:
         return sqlite3.connect(self.home(name) / ".local/share/dino/dino.db", timeout=LIMIT_S)
 
     def start_dino(self, name, contact, encryption=0):
-        """With one open chat. Dino makes its tables at its first start; an account is a row."""
+        """With one open chat. Dino makes its tables at its first start; an account is a row.
+        Dino aborts if anyone holds a lock on its database while it starts."""
         first = self.run(name, "dino-im")
-        path = self.home(name) / ".local/share/dino/dino.db"
-
-        def tables():
-            with self.dino_store(name) as store:
-                return store.execute("SELECT 1 FROM sqlite_master WHERE name = '_meta'").fetchall()
-        cases.wait_for("Dino's tables", lambda: path.exists() and tables(), LIMIT_S)
         cases.wait_for("Dino's window", lambda: self.windows("Dino"), LIMIT_S)
         first.terminate()
         first.wait(LIMIT_S)
@@ -127,6 +123,7 @@ class Desk:
             store.execute("INSERT INTO conversation (account_id, jid_id, active, last_active, type, "
                           "encryption, read_up_to, notification, send_typing, send_marker) "
                           "SELECT 1, id, 1, 1, 0, ?, -1, 0, 0, 0 FROM jid", [encryption])
+        store.close()
         give(self.home(name) / ".local")
         self.run(name, "dino-im")
 

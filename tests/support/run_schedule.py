@@ -12,16 +12,13 @@ from run_slices import Job
 
 SCRIPT_LIMIT_S = 900  # at least
 WAITING_SHARE = 3 / 8  # so that eight such scripts run on two cores
-# On a busy machine, Dino 0.4 often connects a call and then sends no packet of a stream.
-NEEDS_IDLE_MACHINE = ("interop.calls_between_clients",)
 Outcome = tuple[Job, list[Result]]
 
 
 def share_of(job: Job, capacity: int) -> float:
     """How much of the machine a script takes. An ordinary one takes 1."""
     seconds, cpu_s = job.time
-    is_compiling = cpu_s > 1.2 * seconds
-    if is_compiling or job.name.startswith(NEEDS_IDLE_MACHINE):
+    if cpu_s > 1.2 * seconds:  # it compiles
         return capacity
     return WAITING_SHARE if cpu_s < seconds / 10 else 1
 
