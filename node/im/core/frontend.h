@@ -41,6 +41,10 @@ struct frontend {
      * index, if it has one, is its stanza id. */
     void (*render_packet)(void *arg, const struct packet *p, enum packet_wrap wrap,
                           bool is_delayed, struct strbuf *out);
+    /* Renders a PEP or room event for any session of the same domain: without the recipient's
+     * address, whose position it returns. May be NULL. */
+    size_t (*render_event)(void *arg, const struct packet *p, bool is_delayed,
+                           struct strbuf *out);
     /* All kinds, including subscription stanzas and errors. */
     void (*render_presence)(void *arg, const struct presence *p, struct strbuf *out);
     /* A roster push; a removal if row is NULL or not listed. version: after the change. */

@@ -60,7 +60,6 @@ enum { PACKET_SENDER_SIZE = 16 }; /* bytes of a session id */
 
 /* A front end's rendering of a shared packet, without the recipient's address. */
 struct packet_rendering {
-    unsigned kind;      /* the front end's own */
     size_t size, to_at; /* to_at: where the address belongs */
     char text[];
 };
@@ -91,10 +90,13 @@ struct packet {
     bool is_address_shown; /* PACKET_ROOM: the recipient may see the real JID */
     bool is_archive_off;   /* PACKET_ROOM: the setting archive.enabled is off */
     bool is_shared;        /* many occupants get it, and only their addresses differ */
-    /* Two caches, which a copy does not inherit. The packet owns the first. The second is the
-     * body of a PACKET_ROOM, while its creator has that at hand. */
+    /* A copy inherits neither of these. The packet owns the first, which is a cache. The second
+     * stands for the body of a PACKET_ROOM that is rendered at once. */
     struct packet_rendering *rendering;
     const Store__FeedRow *event;
+    /* Of an event that is already rendered (session_output_render_event()), or 0. The body is
+     * then the stanza, and the recipient's address belongs at to_at. */
+    uint32_t to_at, unrendered_size;
     struct span body; /* opaque payload without the envelope */
     uint64_t index;   /* log index, the stanza id of a stored message; 0 if transient */
     uint64_t
@@ -150,6 +152,12 @@ static inline char *packet_borrowed(struct span text)
 static inline struct span packet_optional(const char *text)
 {
     return text && *text ? span_text(text) : SPAN_NONE;
+}
+
+/* The bytes that count against the limits of a session's queue. */
+static inline size_t packet_weight(const struct packet *p)
+{
+    return p->to_at ? p->unrendered_size : p->body.size;
 }
 
 static inline bool packet_is_request(const struct packet *p)

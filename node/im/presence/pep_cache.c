@@ -9,10 +9,14 @@
 #include "base/util/list.h"
 #include "base/util/mem.h"
 #include "base/util/strbuf.h"
+#include "node/im/core/im_worker.h"
 #include "node/im/core/packet.h"
+#include "node/im/core/session_state.h"
 #include "node/im/presence/item_event.h"
+#include "node/im/stream/session_output.h"
 #include "replication/read/read.h"
 #include "replication/read/read_item.h"
+#include "replication/read/routing.h"
 #include "replication/state/statedb_memo.h"
 
 enum { PEP_CACHE_SLOT_SIZE = 96 }; /* an entry's share of the hash map and the allocator */
@@ -26,7 +30,7 @@ struct pep_cache_entry {
 
 struct pep_cache {
     struct rwlock lock;
-    struct hashmap entries;            /* by owner for a list; by owner, NUL and node */
+    struct hashmap entries;            /* by owner, or by owner, node and reader's domain */
     TAILQ_HEAD(, pep_cache_entry) all; /* the oldest first */
     size_t size, size_max;
 };
@@ -35,6 +39,7 @@ struct pep_cache {
 struct pep_cache_item {
     uint64_t number, stamp_us;
     size_t subject_size;
+    uint32_t to_at, unrendered_size;
 };
 
 /* ---- Entries ---------------------------------------------------------------------------- */
@@ -160,35 +165,67 @@ int pep_cache_each_node(struct pep_cache *c, const struct statedb_view *view, st
 
 /* ---- Last items ------------------------------------------------------------------------- */
 
-int pep_cache_last_item(struct pep_cache *c, const struct statedb_view *view,
-                        const struct pep_cache_node *node, struct packet **ret_event)
+static struct packet *pep_cache_get_item(struct pep_cache *c, struct span key, uint64_t version,
+                                         struct span owner)
 {
-    CLEANUP(strbuf_done) struct strbuf key = {0}, value = {0};
-    const uint64_t version = statedb_memo_user_version(view, node->owner);
+    struct packet *p = NULL;
     struct pep_cache_item item;
 
-    strbuf_add(&key, span_of(node->owner.ptr, node->owner.size + 1));
-    strbuf_add(&key, node->name);
-    if (pep_cache_get(c, strbuf_span(&key), version, &value)) {
-        const struct span rest = span_from(strbuf_span(&value), sizeof(item));
-        memcpy(&item, value.data, sizeof(item));
-        *ret_event =
-            packet_new(&(struct packet){.kind = PACKET_EVENT,
-                                        .from = node->owner,
+    rwlock_read(&c->lock);
+    const struct pep_cache_entry *e = hashmap_find(&c->entries, key);
+    if (e && e->version == version) {
+        const char *value = e->bytes + e->key_size;
+        const struct span rest = span_from(span_of(value, e->size), sizeof(item));
+        memcpy(&item, value, sizeof(item));
+        p = packet_new(&(struct packet){.kind = PACKET_EVENT,
+                                        .from = owner,
                                         .origin_id = span_first(rest, item.subject_size),
                                         .body = span_from(rest, item.subject_size),
+                                        .to_at = item.to_at,
+                                        .unrendered_size = item.unrendered_size,
                                         .event_number = item.number,
                                         .stamp_us = item.stamp_us});
-        return 0;
     }
-    const int rc = item_event_read_last(view, node->owner.ptr, node->name.ptr, ret_event);
-    const struct packet *p = *ret_event;
-    if (!p)
-        return rc;
-    item = (struct pep_cache_item){p->event_number, p->stamp_us, p->origin_id.size};
+    rwlock_leave(&c->lock);
+    return p;
+}
+
+static void pep_cache_put_item(struct pep_cache *c, struct span key, uint64_t version,
+                               const struct packet *p)
+{
+    CLEANUP(strbuf_done) struct strbuf value = {0};
+    const struct pep_cache_item item = {p->event_number, p->stamp_us, p->origin_id.size,
+                                        p->to_at, p->unrendered_size};
+
     strbuf_add(&value, span_of(&item, sizeof(item)));
     strbuf_add(&value, p->origin_id);
     strbuf_add(&value, p->body);
-    pep_cache_put(c, strbuf_span(&key), version, strbuf_span(&value));
-    return 0;
+    pep_cache_put(c, key, version, strbuf_span(&value));
+}
+
+int pep_cache_last_item(struct pep_cache *c, struct session *s,
+                        const struct pep_cache_node *node, struct strbuf *key,
+                        struct packet **ret_event)
+{
+    const struct statedb_view *view = im_view(s->worker->im);
+    const uint64_t version = statedb_memo_user_version(view, node->owner);
+
+    strbuf_clear(key);
+    strbuf_add(key, span_of(node->owner.ptr, node->owner.size + 1));
+    strbuf_add(key, span_of(node->name.ptr, node->name.size + 1));
+    strbuf_add(key, routing_domain(s->live.bare)); /* which adds the delay stamp */
+    *ret_event = pep_cache_get_item(c, strbuf_span(key), version, node->owner);
+    if (*ret_event)
+        return 0;
+    const int rc = item_event_read_last(view, node->owner.ptr, node->name.ptr, ret_event);
+    struct packet *read = *ret_event;
+    struct packet *rendered =
+        read ? session_output_render_event(s, read, read->body.size, read->stamp_us != 0)
+             : NULL;
+    if (rendered) {
+        pep_cache_put_item(c, strbuf_span(key), version, rendered);
+        packet_unref(read);
+        *ret_event = rendered;
+    }
+    return read ? 0 : rc;
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Cache of what a login needs of each contact's PEP nodes: their list, and the last item of
- * each as a packed event. An entry is filled at its first use, and is valid while the owner's
+ * each as a rendered event. An entry is filled at its first use, and is valid while the owner's
  * items and block list are unchanged in the store (statedb_memo_user_version()). So it is as
  * current as a read, also after a rename, an erasure or a snapshot. It decides no access.
  *
@@ -15,10 +15,13 @@
 
 struct packet;
 struct pep_cache;
+struct session;
 struct statedb_view;
+struct strbuf;
 
 enum {
-    PEP_CACHE_SIZE_MAX = 64 << 20,  /* bytes with overhead; the oldest entries are dropped */
+    /* Bytes with overhead: three items each for 75,000 users. The oldest entries are dropped. */
+    PEP_CACHE_SIZE_MAX = 256 << 20,
     PEP_CACHE_ENTRY_MAX = 16 << 10, /* a larger item or list is read each time */
 };
 
@@ -38,6 +41,8 @@ typedef void (*pep_cache_node_fn)(const struct pep_cache_node *node, void *arg);
 /* Both return 0 or an error of the store. */
 int pep_cache_each_node(struct pep_cache *c, const struct statedb_view *view, struct span owner,
                         pep_cache_node_fn each, void *arg);
-/* ret_event: a PACKET_EVENT that the caller owns, or NULL if the node has no item any more. */
-int pep_cache_last_item(struct pep_cache *c, const struct statedb_view *view,
-                        const struct pep_cache_node *node, struct packet **ret_event);
+/* ret_event: a PACKET_EVENT for this session, which the caller owns, or NULL if the node has no
+ * item any more. key: a buffer that the caller can reuse. */
+int pep_cache_last_item(struct pep_cache *c, struct session *s,
+                        const struct pep_cache_node *node, struct strbuf *key,
+                        struct packet **ret_event);

@@ -203,6 +203,7 @@ struct pep_notify_last {
     struct span known;  /* nodes whose last items it was already sent */
     bool is_subscribed; /* it has just subscribed to the owner */
     bool is_subscriber; /* the owner's roster was read, and says so */
+    struct strbuf key;  /* for the cache */
 };
 
 static bool pep_notify_sends_last(Store__ItemLast last, bool is_subscribed)
@@ -245,7 +246,6 @@ static void pep_notify_last_node(const struct pep_cache_node *node, void *arg)
 {
     struct pep_notify_last *last = arg;
     struct session *s = last->session;
-    const struct im *im = s->worker->im;
     const struct span shown = span_is(node->name, DIRECTORY_PROFILE_PHOTO_METADATA)
                                   ? SPAN(DIRECTORY_PROFILE_AVATAR_METADATA)
                                   : node->name;
@@ -256,7 +256,7 @@ static void pep_notify_last_node(const struct pep_cache_node *node, void *arg)
         !pep_notify_has(strbuf_span(&s->eventing.interests), shown) ||
         !pep_notify_may_get_last(last, node))
         return;
-    if (pep_cache_last_item(im->pep_cache, im_view(im), node, &p) < 0)
+    if (pep_cache_last_item(s->worker->im->pep_cache, s, node, &last->key, &p) < 0)
         log_error("im: PEP items cannot be read", LOG_SPAN("user", node->owner));
     if (p && !pep_notify_is_waiting(&s->eventing, p))
         session_output_event(s, p, true);
@@ -298,6 +298,7 @@ static void pep_notify_send_last_of(struct session *s, struct span owner, struct
     const struct im *im = s->worker->im;
     if (pep_cache_each_node(im->pep_cache, im_view(im), owner, pep_notify_last_node, &last) < 0)
         log_error("im: PEP nodes cannot be read", LOG_SPAN("user", owner));
+    strbuf_done(&last.key);
 }
 
 static void pep_notify_last_contact(struct span contact, struct user_contact c, void *arg)

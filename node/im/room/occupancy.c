@@ -241,8 +241,9 @@ static bool occupancy_is_status(const Store__FeedRow *row)
            row->room->cause == STORE__ROOM_EVENT__CAUSE__PRESENCE && !row->room->former_nick[0];
 }
 
-/* The packet borrows the row until occupancy_release(). */
-static struct packet *occupancy_packet(const struct im_worker *w, const Store__FeedRow *row,
+/* The packet for all occupants with this view. It is rendered while the row is at hand, unless
+ * the first of them has no client. */
+static struct packet *occupancy_packet(struct session *first, const Store__FeedRow *row,
                                        struct occupancy_sight sight, bool is_news)
 {
     CLEANUP(strbuf_done) struct strbuf subject = {0}, body = {0};
@@ -252,27 +253,22 @@ static struct packet *occupancy_packet(const struct im_worker *w, const Store__F
         strbuf_add_byte(&subject, '/');
         strbuf_add_text(&subject, row->room->occupant->nick);
     }
-    store__feed_row__pack(row, (uint8_t *)strbuf_reserve(&body, size));
-    struct packet *p =
-        packet_new(&(struct packet){.kind = PACKET_ROOM,
-                                    .is_archive_off = !w->settings.has_archive,
-                                    .class = PACKET_TRANSIENT,
-                                    .is_important = sight.is_own,
-                                    .is_own = sight.is_own,
-                                    .is_address_shown = sight.is_address_shown,
-                                    .from = span_text(row->user),
-                                    .room = span_text(row->user),
-                                    .origin_id = is_news ? strbuf_span(&subject) : SPAN_NONE,
-                                    .body = span_of(body.data, size)});
-    p->event = row;
-    return p;
-}
-
-static void occupancy_release(struct packet *p)
-{
+    struct packet fields = {.kind = PACKET_ROOM,
+                            .is_archive_off = !first->worker->settings.has_archive,
+                            .class = PACKET_TRANSIENT,
+                            .is_important = sight.is_own,
+                            .is_own = sight.is_own,
+                            .is_address_shown = sight.is_address_shown,
+                            .from = span_text(row->user),
+                            .room = span_text(row->user),
+                            .origin_id = is_news ? strbuf_span(&subject) : SPAN_NONE,
+                            .event = row};
+    struct packet *p = session_output_render_event(first, &fields, size, false);
     if (p)
-        p->event = NULL;
-    packet_unref(p);
+        return p;
+    store__feed_row__pack(row, (uint8_t *)strbuf_reserve(&body, size));
+    fields.body = span_of(body.data, size);
+    return packet_new(&fields);
 }
 
 void occupancy_notify(const struct occupancy *at, const Store__FeedRow *row)
@@ -283,9 +279,10 @@ void occupancy_notify(const struct occupancy *at, const Store__FeedRow *row)
 
     if (occupancy_is_concealed(row) && !sight.is_own)
         return;
-    struct packet *p = occupancy_packet(w, occupancy_current(w, row, &current), sight, false);
+    struct packet *p =
+        occupancy_packet(at->session, occupancy_current(w, row, &current), sight, false);
     session_output_packet(at->session, p, PACKET_WRAP_NONE, false, false);
-    occupancy_release(p);
+    packet_unref(p);
 }
 
 /* Fills in the row for an occupant's presence. */
@@ -346,12 +343,13 @@ static void occupancy_send_all(const struct im_worker *w, const struct occupancy
             (row->kind == STORE__FEED_ROW__KIND__ROOM_AFFILIATED && !sight.is_address_shown))
             continue;
         if (!*p)
-            *p = occupancy_packet(w, row, sight, !sight.is_own && occupancy_is_status(row));
+            *p = occupancy_packet(at->session, row, sight,
+                                  !sight.is_own && occupancy_is_status(row));
         (*p)->is_shared = true;
         session_output_packet(at->session, *p, PACKET_WRAP_NONE, false, false);
     }
     for (size_t i = 0; i < 4; i++)
-        occupancy_release(packets[i]);
+        packet_unref(packets[i]);
 }
 
 static void occupancy_notify_all(const struct occupancy_room *room, const Store__FeedRow *row,

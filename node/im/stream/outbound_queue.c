@@ -196,7 +196,7 @@ void outbound_queue_add(struct outbound_queue *o, struct outbound_queue_item *it
         outbound_queue_count_groupchat(o, item);
     if (!item->message) {
         item->weight = item->wire_size + item->change_size +
-                       (item->packet ? item->packet->body.size : 0) +
+                       (item->packet ? packet_weight(item->packet) : 0) +
                        (item->presence ? item->presence->body.size : 0);
         item->is_room = item->packet && item->packet->kind == PACKET_ROOM;
         outbound_queue_count(o, item, true);

@@ -174,7 +174,7 @@ void session_output_subscription(struct session *s, const Store__FeedRow *row)
 
 void session_output_event(struct session *s, struct packet *p, bool is_delayed)
 {
-    if (s->outbound.other_size + p->body.size > s->worker->settings.unread_max / 2)
+    if (s->outbound.other_size + packet_weight(p) > s->worker->settings.unread_max / 2)
         return; /* drop it: a slow client can fetch the item later */
     struct outbound_queue_item *item = outbound_queue_item_new();
     item->packet = packet_ref(p);
@@ -270,8 +270,41 @@ static void session_output_render(struct session *s, const struct outbound_queue
 /* Whether a resend can use the rendering that all recipients share. */
 static bool session_output_is_shared(const struct outbound_queue_item *item)
 {
+    const struct packet *p = item->packet;
     return item->presence ? item->presence->rendering != NULL
-                          : item->is_room && item->packet && item->packet->rendering;
+                          : p && (p->to_at || (item->is_room && p->rendering));
+}
+
+/* Takes the worker's buffer, because write() may render for another session. */
+static struct strbuf session_output_take_buffer(struct im_worker *w)
+{
+    struct strbuf wire = w->wire;
+    w->wire = (struct strbuf){0};
+    strbuf_clear(&wire);
+    return wire;
+}
+
+static void session_output_return_buffer(struct im_worker *w, struct strbuf *wire)
+{
+    if (w->wire.data || wire->capacity > SESSION_OUTPUT_KEPT_MAX)
+        strbuf_done(wire);
+    else
+        w->wire = *wire;
+}
+
+struct packet *session_output_render_event(struct session *s, const struct packet *event,
+                                           size_t unrendered_size, bool is_delayed)
+{
+    if (!s->frontend || !s->frontend->render_event)
+        return NULL;
+    struct strbuf wire = session_output_take_buffer(s->worker);
+    struct packet fields = *event;
+    fields.to_at = (uint32_t)s->frontend->render_event(s->arg, event, is_delayed, &wire);
+    fields.unrendered_size = (uint32_t)unrendered_size;
+    fields.body = strbuf_span(&wire);
+    struct packet *p = packet_new(&fields);
+    session_output_return_buffer(s->worker, &wire);
+    return p;
 }
 
 static void session_output_send(struct session *s, struct outbound_queue_item *item)
@@ -281,19 +314,14 @@ static void session_output_send(struct session *s, struct outbound_queue_item *i
         s->frontend->write(s->arg, item->seq, span_of(item->wire, item->wire_size));
         return;
     }
-    struct strbuf wire = w->wire; /* write() may render for another session */
-    w->wire = (struct strbuf){0};
-    strbuf_clear(&wire);
+    struct strbuf wire = session_output_take_buffer(w);
     session_output_render(s, item, &wire);
     if (s->outbound.has_acks && !session_output_is_shared(item)) {
         item->wire = mem_text(wire.data, wire.size);
         item->wire_size = wire.size;
     }
     s->frontend->write(s->arg, item->seq, strbuf_span(&wire));
-    if (w->wire.data || wire.capacity > SESSION_OUTPUT_KEPT_MAX)
-        strbuf_done(&wire);
-    else
-        w->wire = wire;
+    session_output_return_buffer(w, &wire);
 }
 
 /* After the write, keeps only the data needed for a resend or for teardown. */

@@ -29,6 +29,11 @@ void session_output_entry(struct session *s, struct packet *p, uint64_t entry);
 /* Queues an inbox row at login. It is read from the store when it is due. */
 void session_output_inbox(struct session *s, uint64_t index);
 void session_output_presence(struct session *s, struct presence *p);
+/* Returns a new packet with the fields of a PEP or room event, and its stanza as the body. Any
+ * session of the same domain can queue it. NULL if the session has no such front end.
+ * unrendered_size: of the event's packed row. */
+struct packet *session_output_render_event(struct session *s, const struct packet *event,
+                                           size_t unrendered_size, bool is_delayed);
 /* Queues a packet of kind PACKET_EVENT. */
 void session_output_event(struct session *s, struct packet *p, bool is_delayed);
 /* Queues a stanza that is already rendered. */

@@ -48,13 +48,13 @@ Store__RoomAffiliation muc_render_stored_affiliation(enum muc_affiliation affili
 
 struct span muc_render_address(struct arena *arena, struct span room, struct span nick)
 {
-    CLEANUP(strbuf_done) struct strbuf text = {0};
-    strbuf_add(&text, room);
-    if (nick.size) {
-        strbuf_add_byte(&text, '/');
-        strbuf_add(&text, nick);
-    }
-    return arena_copy(arena, strbuf_span(&text));
+    if (!nick.size)
+        return arena_copy(arena, room);
+    char *text = arena_zeroed(arena, room.size + nick.size + 2);
+    memcpy(text, room.ptr, room.size);
+    text[room.size] = '/';
+    memcpy(text + room.size + 1, nick.ptr, nick.size);
+    return span_of(text, room.size + nick.size + 1);
 }
 
 /* Copies a stored string into the arena; SPAN_NONE if it is empty. */
@@ -68,9 +68,10 @@ struct span muc_render_occupant_id(struct arena *arena, struct span secret, stru
 {
     CLEANUP(strbuf_done) struct strbuf person = {0};
 
-    strbuf_add(&person, im_bare(address));
-    if (holder) /* no bare JID has a slash */
-        strbuf_printf(&person, "/%" PRIu64, holder);
+    if (!holder)
+        return muc_presence_occupant_id(arena, secret, im_bare(address));
+    /* No bare JID has a slash. */
+    strbuf_printf(&person, "%.*s/%" PRIu64, SPAN_ARG(im_bare(address)), holder);
     return muc_presence_occupant_id(arena, secret, strbuf_span(&person));
 }
 

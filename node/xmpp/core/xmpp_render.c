@@ -147,36 +147,66 @@ struct xml_node *xmpp_render_stored(struct arena *arena, const struct packet *p,
     return n;
 }
 
-/* Renders a stanza for the first of its recipients, and keeps it without `to`. */
-static struct packet_rendering *render_shared(const struct xml_node *n, enum stanza_kind kind)
+/* Renders a stanza without `to`, and returns where that belongs. out is empty. */
+static size_t render_unaddressed(const struct xml_node *n, struct strbuf *out)
 {
-    CLEANUP(strbuf_done) struct strbuf out = {0};
-    (void)strbuf_reserve(&out, RENDER_SIZE_USUAL);
-    render_node(&out, n);
+    (void)strbuf_reserve(out, RENDER_SIZE_USUAL);
+    render_node(out, n);
     /* A value has no apostrophe, so each pair of them ends an attribute. */
-    const char *start = strchr(out.data, ' '), *end = NULL;
+    char *start = strchr(out->data, ' '), *end = NULL;
     for (;; start = end) {
         end = strchr(strchr(start, '\'') + 1, '\'') + 1;
         if (strncmp(start, " to=", strlen(" to=")) == 0)
             break;
     }
-    const size_t to_at = (size_t)(start - out.data), rest = out.size - (size_t)(end - out.data);
-    struct packet_rendering *r = mem_zeroed(1, sizeof(*r) + to_at + rest);
-    r->kind = kind;
-    r->size = to_at + rest;
+    memmove(start, end, out->size + 1 - (size_t)(end - out->data));
+    out->size -= (size_t)(end - start);
+    return (size_t)(start - out->data);
+}
+
+/* Renders a stanza for the first of its recipients. */
+static struct packet_rendering *render_shared(const struct xml_node *n)
+{
+    CLEANUP(strbuf_done) struct strbuf out = {0};
+    const size_t to_at = render_unaddressed(n, &out);
+    struct packet_rendering *r = mem_zeroed(1, sizeof(*r) + out.size);
+    r->size = out.size;
     r->to_at = to_at;
-    memcpy(r->text, out.data, to_at);
-    memcpy(r->text + to_at, end, rest);
+    memcpy(r->text, out.data, out.size);
     return r;
 }
 
-static void render_addressed(const struct xmpp_session *f, const struct packet_rendering *r,
+/* text: a message or presence without `to`. */
+static void render_addressed(const struct xmpp_session *f, struct span text, size_t to_at,
                              struct strbuf *out)
 {
-    strbuf_add(out, span_of(r->text, r->to_at));
+    const enum stanza_kind kind =
+        span_has_prefix(text, SPAN("<presence")) ? STANZA_PRESENCE : STANZA_MESSAGE;
+    strbuf_add(out, span_first(text, to_at));
     xml_writer_attr(out, "to", session_info_address(f->session));
-    strbuf_add(out, span_of(r->text + r->to_at, r->size - r->to_at));
-    metric_add(f->metrics->stanzas[r->kind][XMPP_METRICS_OUT], 1);
+    strbuf_add(out, span_from(text, to_at));
+    metric_add(f->metrics->stanzas[kind][XMPP_METRICS_OUT], 1);
+}
+
+static void render_again(const struct xmpp_session *f, const struct packet_rendering *r,
+                         struct strbuf *out)
+{
+    render_addressed(f, span_of(r->text, r->size), r->to_at, out);
+}
+
+size_t xmpp_render_shared_event(void *arg, const struct packet *p, bool is_delayed,
+                                struct strbuf *out)
+{
+    const struct xmpp_session *f = arg;
+    CLEANUP(arena_done) struct arena arena = {0};
+    enum stanza_kind kind = STANZA_MESSAGE;
+    struct xml_node *n = p->kind == PACKET_ROOM
+                             ? muc_render(&arena, f, p, &kind)
+                             : xmpp_render_event(&arena, p, session_info_address(f->session));
+
+    if (is_delayed)
+        delay_add(&arena, n, routing_domain(span_text(f->user)), p->stamp_us);
+    return render_unaddressed(n, out);
 }
 
 static void render_for_occupant(const struct xmpp_session *f, struct packet *p,
@@ -185,10 +215,9 @@ static void render_for_occupant(const struct xmpp_session *f, struct packet *p,
     if (!p->rendering) {
         CLEANUP(arena_done) struct arena arena = {0};
         enum stanza_kind kind = STANZA_MESSAGE;
-        const struct xml_node *n = muc_render(&arena, f, p, &kind);
-        p->rendering = render_shared(n, kind);
+        p->rendering = render_shared(muc_render(&arena, f, p, &kind));
     }
-    render_addressed(f, p->rendering, out);
+    render_again(f, p->rendering, out);
     if (p->index)
         xmpp_metrics_delivered(f->metrics, p->stamp_us);
 }
@@ -197,6 +226,10 @@ void xmpp_render_packet(void *arg, const struct packet *p, enum packet_wrap wrap
                         bool is_delayed, struct strbuf *out)
 {
     const struct xmpp_session *f = arg;
+    if (p->to_at) {
+        render_addressed(f, p->body, p->to_at, out);
+        return;
+    }
     if (p->is_shared && !is_delayed) {
         render_for_occupant(f, UNCONST(p), out);
         return;
@@ -330,9 +363,9 @@ void xmpp_render_presence(void *arg, const struct presence *p, struct strbuf *ou
         CLEANUP(arena_done) struct arena arena = {0};
         struct presence *broadcast = UNCONST(p);
         if (!p->rendering)
-            broadcast->rendering = render_shared(
-                render_presence(&arena, p, session_info_address(f->session)), STANZA_PRESENCE);
-        render_addressed(f, p->rendering, out);
+            broadcast->rendering =
+                render_shared(render_presence(&arena, p, session_info_address(f->session)));
+        render_again(f, p->rendering, out);
         return;
     }
     metric_add(f->metrics->stanzas[STANZA_PRESENCE][XMPP_METRICS_OUT], 1);

@@ -17,6 +17,8 @@ struct strbuf;
 
 void xmpp_render_packet(void *arg, const struct packet *p, enum packet_wrap wrap,
                         bool is_delayed, struct strbuf *out);
+size_t xmpp_render_shared_event(void *arg, const struct packet *p, bool is_delayed,
+                                struct strbuf *out);
 void xmpp_render_presence(void *arg, const struct presence *p, struct strbuf *out);
 void xmpp_render_roster_item(void *arg, struct span contact, const Store__RosterRow *row,
                              uint64_t version, struct strbuf *out);

@@ -255,6 +255,7 @@ static void xmpp_session_published(void *arg, struct span node)
 static const struct frontend xmpp_session_table = {
     .describe = xmpp_session_describe,
     .render_packet = xmpp_render_packet,
+    .render_event = xmpp_render_shared_event,
     .render_presence = xmpp_render_presence,
     .render_roster_item = xmpp_render_roster_item,
     .render_block_push = xmpp_render_block_push,

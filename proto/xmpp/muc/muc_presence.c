@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#define OPENSSL_SUPPRESS_DEPRECATED /* see muc_presence_occupant_id() */
 #include "proto/xmpp/muc/muc_presence.h"
 
-#include <openssl/evp.h>
 #include <openssl/sha.h>
-#include <stdlib.h>
 
 #include "base/util/base64.h"
 #include "base/util/cleanup.h"
@@ -113,34 +112,30 @@ void muc_presence_add_id(struct arena *arena, struct xml_node *stanza, struct sp
                  "id", occupant_id);
 }
 
-static void muc_presence_hash(EVP_MD_CTX *context, struct span first, struct span second,
-                              uint8_t *out)
+static void muc_presence_hash(struct span first, struct span second, uint8_t *out)
 {
-    if (!EVP_DigestUpdate(context, first.ptr, first.size) ||
-        !EVP_DigestUpdate(context, second.ptr, second.size) ||
-        !EVP_DigestFinal_ex(context, out, NULL) || !EVP_DigestInit_ex2(context, NULL, NULL))
-        abort(); /* out of memory */
+    SHA256_CTX context;
+    SHA256_Init(&context);
+    SHA256_Update(&context, first.ptr, first.size);
+    SHA256_Update(&context, second.ptr, second.size);
+    SHA256_Final(out, &context);
 }
 
 /* HMAC-SHA-256 (RFC 2104) with the secret's hash as its key. Every presence in a room needs
- * one, and OpenSSL's HMAC() spends most of its time on looking up algorithms. */
+ * one, and OpenSSL's newer interfaces spend most of their time on lookups and allocations. */
 struct span muc_presence_occupant_id(struct arena *arena, struct span secret,
                                      struct span address)
 {
     uint8_t inner[SHA256_CBLOCK] = {0}, outer[SHA256_CBLOCK], mac[SHA256_DIGEST_LENGTH];
     struct strbuf text = {0};
-    EVP_MD_CTX *context = EVP_MD_CTX_new();
 
-    if (!context || !EVP_DigestInit_ex2(context, EVP_sha256(), NULL))
-        abort(); /* out of memory */
-    muc_presence_hash(context, secret, SPAN(""), inner);
+    muc_presence_hash(secret, SPAN(""), inner);
     for (size_t i = 0; i < sizeof(inner); i++) {
         outer[i] = inner[i] ^ 0x5c;
         inner[i] ^= 0x36;
     }
-    muc_presence_hash(context, span_of(inner, sizeof(inner)), address, mac);
-    muc_presence_hash(context, span_of(outer, sizeof(outer)), span_of(mac, sizeof(mac)), mac);
-    EVP_MD_CTX_free(context);
+    muc_presence_hash(span_of(inner, sizeof(inner)), address, mac);
+    muc_presence_hash(span_of(outer, sizeof(outer)), span_of(mac, sizeof(mac)), mac);
     base64_encode(&text, span_of(mac, sizeof(mac)));
     const struct span id = arena_copy(arena, strbuf_span(&text));
     strbuf_done(&text);

@@ -2,6 +2,7 @@
 /* The size of the PEP cache. test_pep_notify.c tests that it is never stale. */
 #include "tests/support/unit.h"
 
+#include "node/im/core/user.h"
 #include "node/im/presence/pep_cache.h"
 #include "node/im/presence/pep_notify.h"
 #include "tests/support/xmppworld.h"
@@ -31,7 +32,11 @@ static void count_last_item(const struct pep_cache_node *node, void *arg)
 {
     struct cache_walk *walk = arg;
     struct packet *p = NULL;
-    assert_int_equal(pep_cache_last_item(walk->cache, im_view(world.im), node, &p), 0);
+    struct session *s = user_find(im_worker_of(world.im, SPAN(ALICE)), SPAN(ALICE))->sessions;
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+    assert_int_equal(pep_cache_last_item(walk->cache, s, node, &key, &p), 0);
+    assert_true(span_has_prefix(p->body, SPAN("<message ")));
+    assert_null(strstr(p->body.ptr, "/desk"));
     assert_true(pep_notify_is_wanted(span_of(node->name.ptr, node->name.size + 1), p));
     walk->count++;
     packet_unref(p);
