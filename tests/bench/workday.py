@@ -2,9 +2,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """A working day on three nodes, beside the previous release and three ejabberd nodes: statuses
 at an office's pace (paced), five operations of real clients (day), the same nodes under bare loads
-(bare), large rooms (rooms), push notifications (push), a client's memory (memory), and all clients
-at once (bursts, slow_readers). By name: 25,000 clients (scale), 75,000 on six nodes (full), an hour
-of mixed load (soak), and the day behind 100 walls (walls).
+(bare), large rooms (rooms), push notifications (push), a client's memory (memory), all clients at
+once (bursts, slow_readers), and other servers' bursts (sources). By name: 25,000 clients (scale),
+75,000 on six nodes (full), an hour of mixed load (soak), and the day behind 100 walls (walls).
 The figures go to build/bench/workday.json."""
 
 import argparse
@@ -23,6 +23,7 @@ import machine
 import versus
 import workday_bursts
 import workday_push
+import workday_sources
 from accounts import names
 from ejabberd_cluster import EjabberdCluster
 from load_run import Load
@@ -395,6 +396,27 @@ def slow_readers(options: argparse.Namespace, results: dict[str, Figures]) -> li
     return [faults(current), ("peak memory with slow readers against settled", peak, PEAK_FACTOR)]
 
 
+def sources(options: argparse.Namespace, results: dict[str, Figures]) -> list[Check]:
+    """Other servers' bursts must not delay chat more than the clients' own."""
+    for side in (side for side in options.sides if side != "ejabberd"):
+        runs = {}
+        with crowded(side, options.crowd, options) as crowd:
+            crowd.ask("login 0")
+            runs["status"] = crowd.burst("status", workday_bursts.BURSTS["status"])
+            runs["room"] = workday_sources.federated_room(crowd)
+            runs["pbx"] = workday_sources.pbx(crowd, GROUP)
+        with started(side, GROUP, GROUP, options) as cluster:
+            runs["peer"] = workday_sources.peer_link(cluster, options.peer_users, GROUP)
+        for field in ("seconds", "cpu_s", "p50_ms", "p99_ms", "max_ms", "faults"):
+            results[side] |= {f"source_{name}_{field}": one[field] for name, one in runs.items()}
+    if not (current := results.get("current")):
+        return []
+    return [faults(current)] + [
+        (f"{field} against the status burst", current[field] / current["source_status_p99_ms"], 2)
+        for field in (f"source_{name}_p99_ms" for name in ("room", "pbx", "peer"))
+    ]
+
+
 def scale(options: argparse.Namespace, results: dict[str, Figures]) -> list[Check]:
     """The bursts with ten times the clients."""
     few, many = (all_bursts("current", n, options) for n in (options.most // 10, options.most))
@@ -437,7 +459,7 @@ def soak(options: argparse.Namespace, results: dict[str, Figures]) -> list[Check
     return checks
 
 
-USUAL = (paced, day, bare, rooms, push, memory, bursts, slow_readers)
+USUAL = (paced, day, bare, rooms, push, memory, bursts, slow_readers, sources)
 STAGES = {stage.__name__: stage for stage in (*USUAL, scale, full, soak, walls)}
 
 
@@ -454,6 +476,7 @@ def main() -> int:
     parser.add_argument("--clients", type=int, default=10100, help="for the memory")
     parser.add_argument("--crowd", type=int, default=3000, help="clients in the bursts")
     parser.add_argument("--bursts", default=[*workday_bursts.BURSTS], type=lambda s: s.split(","))
+    parser.add_argument("--peer-users", type=int, default=10000, help="online at the peer")
     parser.add_argument("--settle", type=int, default=20, help="seconds after the morning")
     parser.add_argument("--most", type=int, default=25000, help="clients for the scale")
     parser.add_argument("--full", type=int, default=75000, help="clients on six nodes")

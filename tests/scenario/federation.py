@@ -2,12 +2,10 @@
 # SPDX-License-Identifier: Apache-2.0
 """XMPP federation between two clusters, and what an incoming stream may and may not do."""
 
-import base64
 import contextlib
 import functools
 import itertools
 import pathlib
-import ssl
 import sys
 import types
 import uuid
@@ -18,12 +16,12 @@ import federated_cases
 import occupant
 import remote_watchers
 from cases import case, expect, wait_for
-from federated import Client, Presenced, certify, dns_of, records
+from federated import CallingServer, Client, Presenced, certify, dns_of, records
 from federated_cases import WANTS_TUNE, word
 from people import chat, condition, presence_of
 from provisioning import findings
 from server import DOMAIN, PASSWORD, free_address, make_authority
-from wire import CLIENT, SASL, TLS, Wire, show, stream_error
+from wire import CLIENT, TLS, show, stream_error
 
 OTHER, DEAD, CALLER = "other.test", "dead.test", "caller.test"
 DIALBACK = "{jabber:server:dialback}"
@@ -85,41 +83,12 @@ def bounce_of(sender, to):
     return condition(sender.until(lambda e: e.get("id") == number))
 
 
-class Caller(Wire):
-    """A server that connects to ours, with the certificate NAME of a CA's folder."""
-
-    ports = (5269, 5270)
-
+class Caller(CallingServer):
     def __init__(self, pki=None, name=CALLER, sender=CALLER, is_direct=True):
-        self.certificate = pki and (pki / f"{name}.pem", pki / f"{name}.key")
-        self.sender = sender
-        super().__init__(world()[0], is_direct)
-        self.open()
-
-    def wrap(self, alpn="xmpp-server"):
-        context = ssl.create_default_context(cafile=str(self.server.pki / "ca.pem"))
-        context.set_alpn_protocols([alpn])
-        if self.certificate:
-            context.load_cert_chain(*self.certificate)
-        self.socket = context.wrap_socket(self.socket, server_hostname=self.domain)
-
-    def open(self, to=DOMAIN):
-        self.new_parser()
-        self.send(
-            f"<stream:stream xmlns='jabber:server' xmlns:db='jabber:server:dialback' to='{to}' "
-            f"xmlns:stream='http://etherx.jabber.org/streams' from='{self.sender}' version='1.0'>"
-        )
-        expect(self.event()[0] == "open")
+        super().__init__(world()[0], pki, name, sender, is_direct)
 
     def authenticate(self, identity=CALLER):
-        self.features()
-        text = base64.b64encode(identity.encode()).decode()
-        self.send(f"<auth xmlns='{SASL[1:-1]}' mechanism='EXTERNAL'>{text}</auth>")
-        if self.next().tag != SASL + "success":
-            return False
-        self.open()
-        self.features()
-        return True
+        return super().authenticate(identity)
 
     def claim(self, domain):
         self.send(f"<db:result from='{domain}' to='{DOMAIN}'>{'0' * 64}</db:result>")

@@ -4,6 +4,7 @@
 import base64
 import hashlib
 import shutil
+import ssl
 import subprocess
 from pathlib import Path
 
@@ -12,7 +13,7 @@ from dnsmasq import PORT, Dnsmasq
 from other_servers import OtherServer
 from provisioning import ctl_json
 from server import DOMAIN, PASSWORD, Server, make_certificate
-from wire import CLIENT, Wire
+from wire import CLIENT, SASL, Wire
 
 LIMIT_S = 60
 
@@ -181,6 +182,43 @@ def records(server, is_direct=False, priority=10, for_ejabberd=False):
 
 def dns_of(stack, *zones):
     return stack.enter_context(Dnsmasq([line for zone in zones for line in zone]))
+
+
+class CallingServer(Wire):
+    """A server that connects to ours, with the certificate NAME of a CA's folder."""
+
+    ports = (5269, 5270)
+
+    def __init__(self, server, pki, name, sender, is_direct=True):
+        self.certificate = pki and (pki / f"{name}.pem", pki / f"{name}.key")
+        self.sender = sender
+        super().__init__(server, is_direct)
+        self.open()
+
+    def wrap(self, alpn="xmpp-server"):
+        context = ssl.create_default_context(cafile=str(self.server.pki / "ca.pem"))
+        context.set_alpn_protocols([alpn])
+        if self.certificate:
+            context.load_cert_chain(*self.certificate)
+        self.socket = context.wrap_socket(self.socket, server_hostname=self.domain)
+
+    def open(self, to=DOMAIN):
+        self.new_parser()
+        self.send(
+            f"<stream:stream xmlns='jabber:server' xmlns:db='jabber:server:dialback' to='{to}' "
+            f"xmlns:stream='http://etherx.jabber.org/streams' from='{self.sender}' version='1.0'>"
+        )
+        expect(self.event()[0] == "open")
+
+    def authenticate(self, identity):
+        self.features()
+        text = base64.b64encode(identity.encode()).decode()
+        self.send(f"<auth xmlns='{SASL[1:-1]}' mechanism='EXTERNAL'>{text}</auth>")
+        if self.next().tag != SASL + "success":
+            return False
+        self.open()
+        self.features()
+        return True
 
 
 class Client(Wire):

@@ -64,7 +64,7 @@ static void bursts_show_status(struct load_world *w, struct load_client *c, bool
             c,
             "<iq type='set' id='owed'><query xmlns='urn:xmpp:mam:2'><set "
             "xmlns='http://jabber.org/protocol/rsm'><max>20</max><before/></set></query></iq>");
-    for (uint32_t layer = 0; layer < LOAD_DAY_ROOMS; layer++)
+    for (uint32_t layer = 0; layer < w->options->rooms; layer++)
         load_day_presence(c, bursts_room(b, c, layer)->name, is_login);
 }
 
@@ -190,7 +190,7 @@ static int bursts_prepare(struct load_world *w, uint32_t unused)
     if (rc == 0)
         rc = load_day_publish(w);
     for (uint32_t i = 0; i < w->client_count; i++)
-        for (uint32_t layer = 0; layer < LOAD_DAY_ROOMS && rc == 0; layer++)
+        for (uint32_t layer = 0; layer < w->options->rooms && rc == 0; layer++)
             if (b->views.clients[i].seats[layer] == 0)
                 rc = load_day_create(w, &w->clients[i],
                                      bursts_room(b, &w->clients[i], layer)->name, true);
@@ -314,7 +314,7 @@ static const struct bursts_kind {
     {"resume", bursts_resume, NULL},      {"relogin", bursts_log_in_anew, NULL},
     {"mixed", bursts_mix, NULL},          {"status", NULL, bursts_change_status},
     {"room", NULL, bursts_write_to_room}, {"logout", NULL, bursts_leave},
-    {"paced", bursts_pace, NULL},
+    {"paced", bursts_pace, NULL},         {"settle", NULL, NULL},
 };
 
 static int bursts_measure(struct load_world *w, const struct bursts_kind *kind, uint32_t number)

@@ -80,6 +80,7 @@ static const struct option_row rows[] = {
     NUMBER("resources", resources, "20", 1, 1000, "fanout: of u<first>"),
     NUMBER("senders", senders, "4", 1, 10000, "fanout: accounts that write to it"),
     NUMBER("group", group, "21", 2, 1000, "accounts that are contacts of each other"),
+    NUMBER("rooms", rooms, "8", 0, 8, "bursts: rooms that each client joins"),
     NUMBER("message-rate", message_rate, "200", 1, 10000000, "churn: messages a second"),
     NUMBER("messages", messages, "100", 1, 100000000, "queue: for each user; else in all"),
     NUMBER("page", page, "50", 1, 1000, "archive: messages on a page"),

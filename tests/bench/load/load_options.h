@@ -28,6 +28,7 @@ struct load_options {
     uint32_t resources, senders, group, message_rate;
     uint32_t messages, page, pages, is_filling; /* queue, archive */
     uint32_t has_receipts;                      /* office */
+    uint32_t rooms;                             /* bursts */
     uint32_t has_broadcast;                     /* room */
     int pids[LOAD_OPTIONS_PIDS_MAX];
     unsigned pid_count;

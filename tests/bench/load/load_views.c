@@ -15,7 +15,7 @@ void load_views_init(struct load_views *v, const struct load_world *w)
     for (uint32_t i = 0; i < w->client_count; i++) {
         struct load_views_client *c = &v->clients[i];
         c->contacts = mem_zeroed(w->options->group, sizeof(*c->contacts));
-        for (uint32_t layer = 0; layer < LOAD_DAY_ROOMS; layer++) {
+        for (uint32_t layer = 0; layer < v->world->options->rooms; layer++) {
             c->rooms[layer] = load_day_room(w, i, layer) * LOAD_DAY_ROOMS + layer;
             struct load_views_room *room = &v->rooms[c->rooms[layer]];
             (void)snprintf(room->name, sizeof(room->name), "b%u-%u", c->rooms[layer],
@@ -101,7 +101,7 @@ uint32_t load_views_count_viewers(struct load_views *v, uint32_t client)
     v->count_number++;
     for (uint32_t i = 0; i < group; i++)
         count += views_count(v, client / group * group + i);
-    for (uint32_t layer = 0; layer < LOAD_DAY_ROOMS; layer++) {
+    for (uint32_t layer = 0; layer < v->world->options->rooms; layer++) {
         const struct load_views_room *room = &v->rooms[v->clients[client].rooms[layer]];
         for (uint32_t i = 0; i < room->count; i++)
             count += views_count(v, room->members[i]);
@@ -116,7 +116,7 @@ uint32_t load_views_wrong(const struct load_views *v, uint32_t client)
     uint32_t count = 0;
     for (uint32_t i = 0; i < group; i++)
         count += c->contacts[i] != v->clients[client / group * group + i].status;
-    for (uint32_t layer = 0; layer < LOAD_DAY_ROOMS; layer++) {
+    for (uint32_t layer = 0; layer < v->world->options->rooms; layer++) {
         const struct load_views_room *room = &v->rooms[c->rooms[layer]];
         for (uint32_t i = 0; i < room->count; i++)
             count += c->occupants[layer][i] != v->clients[room->members[i]].status;
