@@ -306,6 +306,8 @@ def a_held_room_keeps_its_archive():
         return [(one.get("from"), one.findtext(CLIENT + "body")) for one in messages]
 
     expect(exported("held.xml") == [(wire.jid, "evidence")], "the export differs")
+    printed = ctl("archive", "export", "-", room).stdout
+    expect(printed == (server().folder / "held.xml").read_text(), printed)
     ctl("archive", "keep", "standard", room)
     ctl("archive", "purge", room, "--yes")
     expect(exported("purged.xml") == [], "the purge has left messages")

@@ -146,13 +146,15 @@ static void xep0227_file_domain(struct xep0227_file_export *e, struct strbuf *ou
     strbuf_add_text(out, status ? status->domain : "");
 }
 
-/* The file gets mode 0600, because it contains password verifiers. */
+/* The file gets mode 0600, because it contains password verifiers. "-" is standard output. */
 static int xep0227_file_export(struct cli_command *command, bool is_archive_only)
 {
     struct xep0227_file_export e = {.command = command, .is_archive_only = is_archive_only};
     CLEANUP(strbuf_done) struct strbuf domain = {0};
     const char *path = command->args[0];
-    const int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    const bool is_output = strcmp(path, "-") == 0;
+    const int fd = is_output ? fcntl(fileno(stdout), F_DUPFD_CLOEXEC, 0)
+                             : open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     e.file = fd < 0 ? NULL : fdopen(fd, "w");
     if (!e.file) {
         cli_output_error("name a file that does not exist yet", "%s: %s", path,
@@ -175,7 +177,7 @@ static int xep0227_file_export(struct cli_command *command, bool is_archive_only
         cli_output_error(NULL, "%s: %s", path, strerror(errno));
         return CLI_EXIT_REFUSED;
     }
-    if (e.exit_code != CLI_EXIT_OK)
+    if (e.exit_code != CLI_EXIT_OK || is_output)
         return e.exit_code;
     if (command->format == CLI_JSON || command->format == CLI_YAML)
         cli_output_json(json_pack("{s:I}", "users", (json_int_t)e.count), command->format);
