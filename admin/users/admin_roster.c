@@ -127,6 +127,7 @@ static void roster_link_next(struct rpc_call *call)
     body.from = (char *)from;
     body.to = (char *)to;
     body.kind = step->kind;
+    body.is_approved = true; /* so that a local user gets no request */
     body.items_max = link->items_max;
     services_propose(call, STORE_COMMAND(SUBSCRIBE, subscribe, &body), roster_linked);
 }

@@ -120,6 +120,22 @@ def calls_invitations_and_requests_wake_a_device():
 
 
 @case
+@old_default(lambda: world()[0], "roster.auto_accept")
+def linking_two_users_sends_no_request():
+    phone = Phone(app="android")
+    friend = f"{phone.name}friend"
+    phone.node.add_users(friend)
+    wire = signed_in(phone.node, friend)
+    phone.node.ctl("user", "link", friend, phone.name)
+    for name in (friend, phone.name):
+        phone.node.ctl("message", "send", "linked", "--user", name)
+    seen = []
+    wire.until(lambda e: seen.append(e.get("type")) or "linked" in show(e))
+    expect("subscribe" not in seen and "subscribed" in seen, seen)
+    expect(phone.types(1) == ["message"], phone.types(1))
+
+
+@case
 def a_contact_hears_a_sleeping_phone_ring_and_the_phone_hears_of_the_end():
     phone, ringing = Phone(app="ios"), "{urn:xmpp:jingle-message:0}ringing"
     phone.node.add_users(f"{phone.name}friend")
