@@ -26,7 +26,7 @@ from peers import (
 from people import bare, bodies, condition, fence, presence_of, presences, roster, sync
 from provisioning import ctl_json, findings
 from released import RELEASE_0_3_0, released_build
-from server import PASSWORD, Cluster
+from server import DOMAIN, PASSWORD, Cluster
 from wire import MAM, signed_in, stream_error
 
 LIMIT_S = 120
@@ -238,6 +238,26 @@ def a_moved_account_is_enabled_where_it_was_listed_without_im():
     signed_in(west, name).leave()
     entry = ctl_json(west, "user", "show", name, "--entry")
     expect((entry["uuid"], entry["department"], entry["imEnabled"]) == (former_id, "Sales", True))
+
+
+@case
+def a_move_names_the_pubsub_nodes_that_it_deletes():
+    east, _, _ = clusters()
+    name, alice_name = new_user(east, "mover"), new_user(east, "alice")
+    mover, alice = signed_in(east, name), signed_in(east, alice_name)
+    owner = f"<affiliation jid='{bare(alice_name)}' affiliation='owner'/>"
+    for wire, suffix, request in (
+        (mover, "", "<create node='alone'/>"),
+        (mover, "", "<create node='shared'/>"),
+        (mover, "#owner", f"<affiliations node='shared'>{owner}</affiliations>"),
+        (alice, "", "<create node='followed'/>"),
+        (mover, "", f"<subscribe node='followed' jid='{bare(name)}'/>"),
+    ):
+        query = f"<pubsub xmlns='http://jabber.org/protocol/pubsub{suffix}'>{request}</pubsub>"
+        expect(condition(wire.ask(query, "set", f"pubsub.{DOMAIN}")) == "iq result", request)
+    for options in (["--dry-run"], []):
+        warnings = east.ctl("user", "move", name, "west", *options).stderr
+        expect("no other owner: alone\n" in warnings, warnings)
 
 
 def query_after(wire, archive_id):

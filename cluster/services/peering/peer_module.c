@@ -132,6 +132,13 @@ static void peer_handle_duplicates(struct rpc_call *call,
 
 /* ---- Moving a user ---------------------------------------------------------------------- */
 
+static void peer_add_line(struct strbuf *lines, const char *line)
+{
+    if (line[0] && lines->size > 0 && lines->data[lines->size - 1] != '\n')
+        strbuf_add_byte(lines, '\n');
+    strbuf_add_text(lines, line);
+}
+
 /* What a move of the user to the peer leaves to do, one thing a line. */
 static char *peer_move_advice(struct rpc_call *call, const Store__PeerRow *peer,
                               const char *user)
@@ -143,12 +150,10 @@ static char *peer_move_advice(struct rpc_call *call, const Store__PeerRow *peer,
     strbuf_add_text(&advice, peer_mesh_move_warning(view, peer, &call->arena));
     if (directory_user_by_address(view, span_text(user), &call->arena, &entry) == 1)
         peer_home_advise(view, peer, entry, &advice);
-    const char *made = call->caller.role == RPC_ROLE_ADMIN /* who may list credentials */
-                           ? grant_credential_warning(view, user, &call->arena)
-                           : "";
-    if (made[0] && advice.size > 0 && advice.data[advice.size - 1] != '\n')
-        strbuf_add_byte(&advice, '\n');
-    strbuf_add_text(&advice, made);
+    peer_add_line(&advice, peer_move_pubsub_warning(view, directory_account_domain(call), user,
+                                                    &call->arena));
+    if (call->caller.role == RPC_ROLE_ADMIN) /* who may list credentials */
+        peer_add_line(&advice, grant_credential_warning(view, user, &call->arena));
     return arena_text(&call->arena, strbuf_span(&advice));
 }
 

@@ -8,11 +8,15 @@
 #include "cluster/services/peering/peer_home.h"
 #include "cluster/services/peering/peer_mesh.h"
 #include "replication/apply/refusal.h"
+#include "replication/apply/user/apply_pubsub.h"
+#include "replication/apply/user/pubsub_privilege.h"
+#include "replication/read/read.h"
+#include "replication/read/read_item.h"
 #include "replication/read/read_move.h"
 #include "replication/replica.h"
 
 enum {
-    MOVES_NAMED = 5,          /* users per finding */
+    MOVES_NAMED = 5,          /* users per finding, and nodes per warning */
     MOVES_SLOW_S = 24 * 3600, /* a million messages take an hour at 1 Mbit/s */
 };
 
@@ -79,6 +83,46 @@ Admin__UserMove *peer_move_get(const struct statedb_view *view, struct span user
 {
     const Store__PeerMoveRow *row = read_peer_move(view, user, arena);
     return row ? moves_describe(view, user, row, arena) : NULL;
+}
+
+/* As in apply_pubsub_forget(), only a local user can take a node over. */
+static bool moves_is_only_owner(const struct statedb_view *view, const Store__ItemNodeRow *node,
+                                const char *user)
+{
+    if (pubsub_privilege_of(node, span_text(user)) != PUBSUB_PRIVILEGE(OWNER))
+        return false;
+    for (size_t i = 0; i < node->n_members; i++) {
+        const char *address = node->members[i]->address;
+        READ_OWNED Store__UserRow *row = NULL;
+        if (node->members[i]->affiliation == PUBSUB_PRIVILEGE(OWNER) &&
+            strcmp(address, user) != 0 && read_user(view, span_text(address), &row) == 1)
+            return false;
+    }
+    return true;
+}
+
+char *peer_move_pubsub_warning(const struct statedb_view *view, const char *default_domain,
+                               const char *user, struct arena *arena)
+{
+    CLEANUP(strbuf_done) struct strbuf service = {0}, text = {0};
+    size_t count = 0;
+
+    strbuf_printf(&service, APPLY_PUBSUB_SERVICE "%s", default_domain);
+    READ_EACH (read_item_nodes, it, view, strbuf_span(&service), NULL) {
+        if (!moves_is_only_owner(view, it.row, user))
+            continue;
+        if (count == 0)
+            strbuf_printf(&text,
+                          "the move deletes these nodes of %s with their items, because they "
+                          "have no other owner:",
+                          service.data);
+        if (count < MOVES_NAMED)
+            strbuf_printf(&text, "%s %.*s", count ? "," : "", SPAN_ARG(it.node));
+        count++;
+    }
+    if (count > MOVES_NAMED)
+        strbuf_printf(&text, " and %zu more", count - MOVES_NAMED);
+    return arena_text(arena, strbuf_span(&text));
 }
 
 struct moves_page {

@@ -18,6 +18,10 @@ const char *peer_move_refusal(const char *reason);
 Admin__UserMove *peer_move_get(const struct statedb_view *view, struct span user,
                                struct arena *arena);
 
+/* A warning that names the pubsub nodes which a move of the user deletes, or "". */
+char *peer_move_pubsub_warning(const struct statedb_view *view, const char *default_domain,
+                               const char *user, struct arena *arena);
+
 /* A page of the pending moves and the lost users. */
 Admin__UserMoveList *peer_move_list(const struct statedb_view *view, struct span after,
                                     size_t max, struct arena *arena);
