@@ -106,6 +106,7 @@ enum {
     LEVEL_WALLS = 5,
     LEVEL_HOLDERS = 5, /* a later holder of an address has other occupant IDs */
     LEVEL_MIRROR_AVATARS = 5,
-    LEVEL_LATE_ACKS = 5, /* a takeover allows for SESSION_ACK_DELAY_MS */
-    LEVEL_TEAMWORK = 5, /* pinned messages, and a limit on mentions */
+    LEVEL_PREFS_ADDRESSES = 5, /* all archive preferences follow a rename or a removal */
+    LEVEL_LATE_ACKS = 5,       /* a takeover allows for SESSION_ACK_DELAY_MS */
+    LEVEL_TEAMWORK = 5,        /* pinned messages, and a limit on mentions */
 };

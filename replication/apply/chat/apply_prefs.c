@@ -2,6 +2,7 @@
 #include "replication/apply/chat/apply_prefs.h"
 
 #include "replication/apply/user/apply_policy.h"
+#include "replication/raft/level.h"
 #include "replication/read/read_cursor.h"
 #include "replication/read/read_roster.h"
 
@@ -44,19 +45,28 @@ void apply_prefs_set(struct apply *a, const Store__ArchivePrefsSet *c)
         apply_outcome(a, STORE__RESULT__OUTCOME__NOT_FOUND);
         return;
     }
+    /* The default needs no row, which keeps apply_prefs_rename_all() short. */
+    const bool is_default = apply_has_level(a, LEVEL_PREFS_ADDRESSES) &&
+                            c->prefs->default_mode == STORE__ARCHIVE_PREFS__DEFAULT__ALWAYS &&
+                            c->prefs->n_always == 0 && c->prefs->n_never == 0;
     keyspace_text(&a->key, a->group, user);
-    apply_put(a, KEYSPACE_PREFS, &c->prefs->base);
-    prefs_note(a, user, STORE__COUNTERS_ROW__PREFS__STORED);
+    if (is_default)
+        apply_delete(a, KEYSPACE_PREFS);
+    else
+        apply_put(a, KEYSPACE_PREFS, &c->prefs->base);
+    prefs_note(a, user,
+               is_default ? STORE__COUNTERS_ROW__PREFS__NONE
+                          : STORE__COUNTERS_ROW__PREFS__STORED);
 }
 
-static bool prefs_rename_in(struct apply *a, char **names, size_t count, struct span from,
+static bool prefs_rename_in(struct apply *a, char **names, size_t *count, struct span from,
                             struct span to)
 {
     bool is_changed = false;
 
-    for (size_t i = 0; i < count; i++)
+    for (size_t i = *count; i-- > 0;)
         if (span_equal(apply_bare(span_text(names[i])), from)) {
-            names[i] = apply_text(a, to);
+            names[i] = span_is_none(to) ? names[--*count] : apply_text(a, to);
             is_changed = true;
         }
     return is_changed;
@@ -68,9 +78,29 @@ void apply_prefs_rename(struct apply *a, struct span user, struct span from, str
     Store__ArchivePrefs *prefs = APPLY_GET(a, KEYSPACE_PREFS, store__archive_prefs);
     if (!prefs)
         return;
-    const bool is_always = prefs_rename_in(a, prefs->always, prefs->n_always, from, to);
-    if (prefs_rename_in(a, prefs->never, prefs->n_never, from, to) || is_always)
+    const bool is_always = prefs_rename_in(a, prefs->always, &prefs->n_always, from, to);
+    if (prefs_rename_in(a, prefs->never, &prefs->n_never, from, to) || is_always)
         apply_put(a, KEYSPACE_PREFS, &prefs->base);
+}
+
+void apply_prefs_rename_all(struct apply *a, struct span from, struct span to)
+{
+    CLEANUP(strbuf_done) struct strbuf users = {0}; /* each ends with a zero byte */
+    int rc = 0;
+
+    if (!apply_has_level(a, LEVEL_PREFS_ADDRESSES))
+        return;
+    struct read_cursor c =
+        read_cursor_range(a->view, KEYSPACE_PREFS, SPAN(""), SPAN_NONE, false, &rc);
+    while (read_cursor_next(&c))
+        if (c.value.size > 0 && memmem(c.value.ptr, c.value.size, from.ptr, from.size)) {
+            strbuf_add(&users, keyspace_text_at(c.key, 0));
+            strbuf_add_byte(&users, '\0');
+        }
+    read_cursor_done(&c);
+    (void)apply_checked(a, rc);
+    for (size_t at = 0; at < users.size; at += strlen(users.data + at) + 1)
+        apply_prefs_rename(a, span_text(users.data + at), from, to);
 }
 
 static bool prefs_names(char *const *names, size_t count, struct span with)

@@ -5,6 +5,7 @@
 #include "replication/apply/apply_object.h"
 #include "replication/apply/chat/apply_history.h"
 #include "replication/apply/chat/apply_message.h"
+#include "replication/apply/chat/apply_prefs.h"
 #include "replication/apply/peer/apply_shared_object.h"
 #include "replication/apply/removal/removal_parts.h"
 #include "replication/apply/removal/removal_restore.h"
@@ -57,6 +58,9 @@ static void removal_erase(struct apply *a, Store__RemovalRow *row, bool is_order
         return;
     }
     removal_discard(a, row);
+    const struct span name = span_text(row->subject->name);
+    if (row->user && !apply_has_user(a, name) && !apply_peer_of(a, name))
+        apply_prefs_rename_all(a, name, SPAN_NONE);
     for (size_t i = 0; is_ordered && i < periods.count; i++)
         apply_history_deleted(a, KEYSPACE_DELETION_REMOVED, periods.list[i].address,
                               periods.list[i].after + 1, periods.list[i].until);

@@ -88,9 +88,13 @@ static void rename_user_row(struct apply *a, struct span from, struct span to,
     apply_account_person(a, to, row->person);
 }
 
-/* Preferences have no reverse index, so only those of contacts are found. */
+/* Below level 5, only the preferences of contacts are found. */
 static void rename_in_preferences(struct apply *a, struct span from, struct span to)
 {
+    if (apply_has_level(a, LEVEL_PREFS_ADDRESSES)) {
+        apply_prefs_rename_all(a, from, to);
+        return;
+    }
     keyspace_text(&a->key, a->group, from);
     strbuf_add_byte(&a->key, KEYSPACE_MENTION_ROSTER);
     const struct apply_list rows = apply_list_prefix(a, KEYSPACE_MENTIONS, SIZE_MAX);

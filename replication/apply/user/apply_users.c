@@ -9,6 +9,7 @@
 #include "replication/apply/apply_object.h"
 #include "replication/apply/chat/apply_archive.h"
 #include "replication/apply/chat/apply_message.h"
+#include "replication/apply/chat/apply_prefs.h"
 #include "replication/apply/chat/apply_room_row.h"
 #include "replication/apply/chat/apply_session.h"
 #include "replication/apply/peer/apply_erasure.h"
@@ -425,6 +426,8 @@ static void directory_erase(struct apply *a, char *name, const Store__UserRow *f
 
     if (is_everywhere && removal->keeps_history && apply_grace(a).period_us > 0)
         directory_save(a, user);
+    else if (is_everywhere) /* otherwise when the grace period ends */
+        apply_prefs_rename_all(a, user, SPAN_NONE);
     apply_move_row_account_removed(a, user);
     directory_count(a, former->n_verifiers, former->verifiers, false);
     apply_account_person(a, user, NULL);

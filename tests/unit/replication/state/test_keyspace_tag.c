@@ -188,10 +188,8 @@ static struct census census_of(const struct statedb_view *rows, const char *addr
         struct read_cursor c = read_cursor_range(rows, cf, SPAN(""), SPAN_NONE, false, NULL);
         while (read_cursor_next(&c)) {
             struct count *count = &census.of[kind_index(cf, tag_of(cf, c.key))];
-            /* Carol's archive preferences have no reverse index, so they keep the address. */
-            const struct span value = cf == KEYSPACE_PREFS ? SPAN("") : c.value;
-            const bool is_named = contains(c.key, address) || contains(value, address) ||
-                                  (by_id && (contains_id(c.key) || contains_id(value)));
+            const bool is_named = contains(c.key, address) || contains(c.value, address) ||
+                                  (by_id && (contains_id(c.key) || contains_id(c.value)));
             count->all += is_named;
             count->owned += is_named && !has_other_owner(cf, c.key, address);
         }
@@ -324,8 +322,10 @@ static void assert_removed(bool keeps_history)
 
     for (size_t i = 0; i < COUNT_OF(kinds); i++) {
         const enum fate fate = kinds[i].fate;
+        /* Carol's archive preferences keep the address until the grace period ends. */
+        const size_t kept = keeps_history && kinds[i].cf == KEYSPACE_PREFS;
         if (fate != BOOKKEEPING && fate != EXPIRING && !(keeps_history && fate == ARCHIVE))
-            failures += require(i, left.of[i].all == 0, "the removal has left a row");
+            failures += require(i, left.of[i].all == kept, "the removal has left a row");
     }
     assert_int_equal(failures, 0);
 }
@@ -335,6 +335,18 @@ static void an_erasure_leaves_no_row(void **state)
     (void)state;
     (void)remove_alice(false);
     assert_removed(false);
+}
+
+static void erasing_a_removed_user_clears_other_users_preferences(void **state)
+{
+    Store__RemovalChange erase = STORE__REMOVAL_CHANGE__INIT;
+
+    (void)state;
+    erase.action = STORE__REMOVAL_CHANGE__ACTION__ERASE;
+    erase.id = remove_alice(true);
+    USER_ROWS_APPLY(&east.s, REMOVAL_CHANGE, removal_change, &erase);
+    assert_int_equal(census_of(view(&east), ALICE, true).of[kind_index(KEYSPACE_PREFS, 0)].all,
+                     0);
 }
 
 static void undoing_a_removal_brings_every_row_back(void **state)
@@ -431,6 +443,7 @@ int main(void)
         TEST(the_fixture_fills_every_kind_with_user_data),
         TEST(a_rename_leaves_only_history_under_the_former_address),
         TEST(an_erasure_leaves_no_row),
+        TEST(erasing_a_removed_user_clears_other_users_preferences),
         TEST(undoing_a_removal_brings_every_row_back),
         TEST(a_move_takes_the_users_own_rows_to_the_peer),
         TEST(a_salvage_copies_every_row_and_can_name_each_loss),

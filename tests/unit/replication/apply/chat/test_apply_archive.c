@@ -61,6 +61,69 @@ static void preferences_decide_for_their_owner_only(void **state)
     }
 }
 
+/* Alice archives nothing but her messages with Bob, who is not her contact. */
+static void archive_only_bob(struct store *s, bool is_upgraded)
+{
+    Store__ArchivePrefs prefs = STORE__ARCHIVE_PREFS__INIT;
+    Store__ArchivePrefsSet set = STORE__ARCHIVE_PREFS_SET__INIT;
+
+    store_populate(s);
+    prefs.default_mode = STORE__ARCHIVE_PREFS__DEFAULT__NEVER;
+    prefs.always = (char *[]){store_text(s, STORE_BOB)};
+    prefs.n_always = 1;
+    set.user = store_text(s, STORE_ALICE);
+    set.prefs = &prefs;
+    (void)store_apply(s, STORE_COMMAND(ARCHIVE_PREFS_SET, archive_prefs_set, &set));
+    if (is_upgraded)
+        (void)store_upgrade(s);
+}
+
+static void preferences_follow_a_renamed_user(void **state)
+{
+    static const char robert[] = "robert@demo.example";
+    struct store s;
+
+    (void)state;
+    archive_only_bob(&s, true);
+    assert_int_equal(store_rename(&s, STORE_BOB, robert).outcome, DONE);
+    (void)store_message(&s, (struct store_message){.from = robert, .to = STORE_ALICE});
+    assert_int_equal(kept(&s, STORE_ALICE), 1);
+    store_close(&s);
+}
+
+static void preferences_forget_a_removed_user_from_level_5_on(void **state)
+{
+    (void)state;
+    for (int is_upgraded = 0; is_upgraded < 2; is_upgraded++) {
+        struct store s;
+        Store__UserRemove removal = STORE__USER_REMOVE__INIT;
+        archive_only_bob(&s, is_upgraded);
+        removal.user = store_text(&s, STORE_BOB);
+        (void)store_apply(&s, STORE_COMMAND(USER_REMOVE, user_remove, &removal));
+        assert_int_equal(store_user(&s, STORE_BOB).outcome, DONE);
+        (void)store_message(&s, (struct store_message){.from = STORE_BOB, .to = STORE_ALICE});
+        assert_int_equal(kept(&s, STORE_ALICE), !is_upgraded);
+        store_close(&s);
+    }
+}
+
+static void default_preferences_replace_the_stored_ones(void **state)
+{
+    Store__ArchivePrefs prefs = STORE__ARCHIVE_PREFS__INIT, *row = NULL;
+    Store__ArchivePrefsSet set = STORE__ARCHIVE_PREFS_SET__INIT;
+    struct store s;
+
+    (void)state;
+    archive_only_bob(&s, true);
+    set.user = store_text(&s, STORE_ALICE);
+    set.prefs = &prefs;
+    (void)store_apply(&s, STORE_COMMAND(ARCHIVE_PREFS_SET, archive_prefs_set, &set));
+    assert_int_equal(read_prefs(store_view(&s), SPAN(STORE_ALICE), &row), 0);
+    (void)store_message(&s, (struct store_message){.from = STORE_CAROL, .to = STORE_ALICE});
+    assert_int_equal(kept(&s, STORE_ALICE), 1);
+    store_close(&s);
+}
+
 static Store__Result trim(struct store *s, const char *user, uint64_t before_us, uint32_t max)
 {
     Store__ArchiveTrim c = STORE__ARCHIVE_TRIM__INIT;
@@ -156,6 +219,9 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(preferences_decide_for_their_owner_only),
+        cmocka_unit_test(preferences_follow_a_renamed_user),
+        cmocka_unit_test(preferences_forget_a_removed_user_from_level_5_on),
+        cmocka_unit_test(default_preferences_replace_the_stored_ones),
         cmocka_unit_test(trim_runs_in_steps_and_skips_inboxes),
         cmocka_unit_test(a_trimmed_message_is_deleted_on_delivery),
         cmocka_unit_test(trim_of_one_user_leaves_the_other),
