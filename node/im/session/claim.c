@@ -21,6 +21,7 @@ enum {
     CLAIM_RETRY_MS = 100,
     CLAIM_OUTAGE_RETRY_MS = 1000, /* for a provisional session */
     CLAIM_TRIES_MAX = 100,        /* for 10 s */
+    CLAIM_SUPERSEDED_MAX = 3,     /* retries of a provisional session that seems to be stale */
     CLAIM_DETACHED_MAX = 64,      /* session ids in one claim */
 };
 
@@ -144,6 +145,13 @@ static void claim_retry(struct wheel_timer *t, void *arg)
     claim_send(arg);
 }
 
+static void claim_retry_after(struct session_request *r, uint64_t delay_ms)
+{
+    r->retry.expired = claim_retry;
+    r->retry.arg = r;
+    loop_timer_after(r->worker->loop, &r->retry, delay_ms);
+}
+
 /* Whether to propose the claim again. That is safe after an unknown outcome: the session row
  * shows whether it committed. */
 static bool claim_may_go_again(const struct proposal *p)
@@ -158,12 +166,28 @@ static bool claim_is_wanted(const struct session_request *r)
            (!r->session || (r->session->frontend && !r->session->is_ending));
 }
 
-/* Whether a bind was refused because the resource has a newer session. It is retried, so the
- * client that is connecting now wins. */
+/* Whether a bind was refused because the log has a newer session with its resource. It is
+ * retried, so the client that has logged in last wins. */
 static bool claim_is_contested(const struct proposal *p)
 {
     return p->rc == 0 && p->result->outcome == STORE__RESULT__OUTCOME__REFUSED &&
            refusal_of(p->result) == REFUSAL_NEWER_SESSION;
+}
+
+/* Whether the log's session with the same resource began after this provisional one. That
+ * session's claim may have been delayed too, so its own time counts if this node knows it. */
+static bool claim_is_superseded(const struct session_request *r)
+{
+    READ_EACH (read_sessions_of, it, im_view(r->worker->im), span_text(r->user_name), NULL) {
+        if (strcmp(it.row->resource, r->resource) != 0)
+            continue;
+        uint64_t bound_us = it.row->claimed_us;
+        for (const struct live_session *l = r->user->live_sessions; l; l = l->next)
+            if (memcmp(l->id, it.row->session_id.data, SESSION_ID_SIZE) == 0)
+                bound_us = l->bound_us;
+        return bound_us > r->session->live.bound_us;
+    }
+    return false;
 }
 
 static void claim_answered(struct proposal *p, void *owner)
@@ -180,16 +204,21 @@ static void claim_answered(struct proposal *p, void *owner)
     if (claim_may_go_again(p) && r->is_claim && may_wait && !is_urgent && !w->is_closing) {
         const bool is_slow = is_provisional && w->degraded.is_on;
         r->tries = is_slow ? 1 : r->tries + 1;
-        r->retry.expired = claim_retry;
-        r->retry.arg = r;
-        loop_timer_after(w->loop, &r->retry, is_slow ? CLAIM_OUTAGE_RETRY_MS : CLAIM_RETRY_MS);
+        claim_retry_after(r, is_slow ? CLAIM_OUTAGE_RETRY_MS : CLAIM_RETRY_MS);
         return;
     }
     if (claim_is_contested(p) && claim_is_wanted(r) && r->tries < CLAIM_TRIES_MAX) {
         r->tries++;
-        r->seen_index = p->result->index;
-        claim_send(r);
-        return;
+        if (!r->session || !claim_is_superseded(r)) {
+            r->seen_index = p->result->index;
+            claim_send(r);
+            return;
+        }
+        /* The other session may still end, or its mirror may show that it is older. */
+        if (r->superseded_count++ < CLAIM_SUPERSEDED_MAX) {
+            claim_retry_after(r, CLAIM_OUTAGE_RETRY_MS);
+            return;
+        }
     }
     r->claimed(r);
 }

@@ -46,7 +46,7 @@ struct session_request {
     uint64_t login_index; /* bind: of session_options */
     uint64_t device_password; /* likewise */
     uint64_t failed_h;
-    unsigned tries, look_count, read_count, ask_count;
+    unsigned tries, superseded_count, look_count, read_count, ask_count;
     struct wheel_timer leader_wait; /* ends the wait in degraded mode */
     struct live_receive_barrier
         live_barrier;          /* ensures local state is no older than the request */

@@ -4,6 +4,7 @@
 
 #include "node/im/spool/spool_file.h"
 #include "tests/support/imspool.h"
+#include "tests/support/turnedclock.h"
 
 #define MESSAGE "M " ALICE "/x m"
 
@@ -208,6 +209,43 @@ static void the_count_of_another_stream_confirms_no_copy(void **state)
     IMWORLD_UNTIL(t->b3.w, times_received(&t->b3) == 1);
 }
 
+/* ---- A provisional claim that is committed late ----------------------------------------- */
+
+/* Bob's client b2 has a provisional session at N1, which is cut off. The claim of his session
+ * b3 at N2 is committed first. is_earlier: b3 had begun before b2, also without a quorum. */
+static void commit_claim_late(struct test *t, bool is_earlier)
+{
+    send_copy(t, N1);
+    log_in_after_refusal(t, &t->b2, &t->b, h_of(&t->b), true);
+    const struct live_session *provisional = &t->b2.session->live;
+    assert_int_equal(provisional->epoch, 0);
+    imcluster_kill(&t->c, N1);
+    imcluster_sign_in(&t->c, &t->b3, N2, "bob", "y");
+    if (is_earlier) {
+        t->b3.session->live.bound_us = provisional->bound_us - 1;
+        imclient_show(&t->b3, PRESENCE_AVAILABLE, 1, NULL);
+    }
+    imcluster_heal(&t->c, N1);
+    imspool_regain_quorum(t);
+    IMWORLD_UNTIL(t->a.w, (turnedclock_add(50), t->b2.is_ended || t->b3.is_ended));
+}
+
+static void a_provisional_claim_does_not_replace_a_later_login(void **state)
+{
+    struct test *t = *state;
+    commit_claim_late(t, false);
+    assert_false(t->b3.is_ended);
+    catch_up(t, &t->b3);
+}
+
+static void a_provisional_claim_replaces_an_earlier_login(void **state)
+{
+    struct test *t = *state;
+    commit_claim_late(t, true);
+    assert_false(t->b2.is_ended);
+    catch_up(t, &t->b2);
+}
+
 /* ---- A resent message -------------------------------------------------------------------- */
 
 static void note_answer(struct spool_request *request)
@@ -296,6 +334,8 @@ int main(void)
         CASE(a_provisional_session_waits_for_its_count),
         CASE(a_provisional_session_does_not_move_without_its_messages),
         CASE(a_provisional_session_moves_once_it_has_its_messages),
+        CASE(a_provisional_claim_does_not_replace_a_later_login),
+        CASE(a_provisional_claim_replaces_an_earlier_login),
         CASE(the_count_of_another_stream_confirms_no_copy),
         CASE(an_original_that_is_not_synced_yet_is_found),
         CASE(a_message_without_a_copy_gets_none_after_a_restart),
