@@ -6,6 +6,7 @@
 #include "base/sys/metric.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/hashmap.h"
 #include "base/util/mem.h"
@@ -13,6 +14,7 @@
 #include "cluster/services/peering/peer_mesh.h"
 #include "node/im/core/im.h"
 #include "node/im/remote/remote_peer.h"
+#include "node/im/schedule/scheduler.h"
 #include "node/peering/peering_item.h"
 #include "node/peering/peering_rooms.h"
 #include "node/peering/peering_stanza.h"
@@ -38,6 +40,7 @@ enum {
     INBOUND_SPREAD_SIZE = 64 << 10,
     INBOUND_FEATURES_MAX = 16 << 10, /* bytes */
     INBOUND_HEARD_MS = 250,          /* on a slow link, other frames replace late heartbeats */
+    INBOUND_WAIT_MS = 700, /* of a frame, for the scheduler; a peer may give up after 1 s */
     INBOUND_UNREAD_MAX = 1 << 20,    /* bytes of acknowledgements */
 };
 
@@ -73,6 +76,8 @@ struct peering_inbound {
     size_t proposals;
     uint64_t proposed, last_index; /* last proposed position; log index of the last answer */
     uint64_t snapshot, heard_ms;
+    uint64_t frame_ms; /* since when the oldest frame has been the oldest */
+    struct scheduler_task task;
     int64_t behind_us; /* how far the peer's clock is behind ours */
     uint32_t busy[INBOUND_SLOTS], deferred[INBOUND_SLOTS];
     struct strbuf early;  /* the last description, packed, if it came below level 3 */
@@ -225,7 +230,11 @@ static bool inbound_start(struct peering_inbound *s, struct inbound_op *op)
 {
     const bool is_durable =
         op->item && (op->item->position || (op->relayed && op->relayed->is_durable));
+    const uint64_t cost = op->is_valid && !is_durable ? peering_item_bulk_cost(op->item) : 0;
 
+    if (cost && loop_now_ms(s->context->loop) - s->frame_ms < INBOUND_WAIT_MS &&
+        !scheduler_admits(s->context->worker, &s->task, SCHEDULER_SERVER, cost))
+        return false;
     op->needs_record = op->item && op->is_valid && !is_durable &&
                        peering_stanza_needs_record(s->context->worker, op->item);
     if (is_durable || op->needs_record) {
@@ -277,6 +286,7 @@ static void inbound_complete(struct peering_inbound *s)
         inbound_spread(s, beat);
     }
     s->ack.frames++;
+    s->frame_ms = now_ms;
     s->size -= frame->size;
     arena_done(&frame->arena);
     free(frame);
@@ -310,10 +320,16 @@ static void inbound_advance(struct peering_inbound *s)
     while (s->first)
         inbound_complete(s);
     struct peering_context *context = s->context;
+    scheduler_cancel(context->worker, &s->task);
     strbuf_done(&s->spread);
     strbuf_done(&s->early);
     free(s);
     peering_context_release(context);
+}
+
+static void inbound_scheduled(struct scheduler_task *task)
+{
+    inbound_advance(CONTAINER_OF(task, struct peering_inbound, task));
 }
 
 /* ---- Frames ----------------------------------------------------------------------------- */
@@ -514,6 +530,7 @@ static void inbound_take_frame(struct peering_inbound *s, struct span packed)
         inbound_resume(s, frame->frame);
     inbound_note_time(s, frame->frame->time_us);
     s->has_version = true;
+    s->frame_ms = s->first ? s->frame_ms : loop_now_ms(s->context->loop);
     s->is_recording = read_compliance_is_on(s->context->view);
     s->size += frame->size = packed.size;
     s->snapshot = frame->frame->snapshot;
@@ -569,6 +586,7 @@ void peering_inbound_open(struct peering_context *context, struct rpc_call *call
     s->context = context;
     s->call = call;
     s->peer = peer;
+    s->task.run = inbound_scheduled;
     peering__ack__init(&s->ack);
     call->user = s;
     call->gone = inbound_gone;

@@ -3,7 +3,8 @@
  *
  * Durable items are proposed in order, many at a time, and a frame is acknowledged when all its
  * items have taken effect. Transient items pass durable ones of other senders, but never those
- * of their own sender. If a proposal fails, the stream ends and the peer sends again.
+ * of their own sender. Presence waits for the scheduler, and later items wait behind it. If a
+ * proposal fails, the stream ends and the peer sends again.
  *
  * Threads: the worker of the server. */
 #pragma once

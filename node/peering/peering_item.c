@@ -6,6 +6,7 @@
 #include "base/util/arena.h"
 #include "base/util/cleanup.h"
 #include "node/im/core/packet.h"
+#include "node/im/schedule/scheduler.h"
 #include "proto/auth/address.h"
 #include "proto/xml/xml_reader.h"
 #include "proto/xml/xml_writer.h"
@@ -319,4 +320,18 @@ void peering_item_classify(Peering__Item *item)
     const struct xml_node *content = peering_item_parse(stanza->body, &arena);
     if (content && !message_class_has_content(content))
         stanza->kind |= READ_COMPLIANCE_NO_CONTENT;
+}
+
+uint64_t peering_item_bulk_cost(const Peering__Item *item)
+{
+    enum { COST_ITEM = 20 }; /* every worker of every node unpacks it */
+
+    if (item->body_case == PEERING__ITEM__BODY_PRESENCE)
+        return COST_ITEM + item->presence->n_to * SCHEDULER_COST_RECIPIENT;
+    if (item->body_case == PEERING__ITEM__BODY_EVENT)
+        return COST_ITEM + item->event->n_to * SCHEDULER_COST_RECIPIENT;
+    const bool is_stored_presence =
+        item->body_case == PEERING__ITEM__BODY_STANZA &&
+        packet_is_presence(&(struct packet){.kind = packet_kind_of(item->stanza->kind)});
+    return is_stored_presence ? SCHEDULER_COST_PROPOSAL : 0;
 }

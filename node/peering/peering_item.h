@@ -49,3 +49,6 @@ void peering_item_classify(Peering__Item *item);
 
 /* A nameless element with the payload as its content; NULL if it is malformed. */
 struct xml_node *peering_item_parse(ProtobufCBinaryData payload, struct arena *arena);
+
+/* For the scheduler: an estimate of the work for presence or a PEP event; otherwise 0. */
+uint64_t peering_item_bulk_cost(const Peering__Item *item);

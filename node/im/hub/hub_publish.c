@@ -8,10 +8,12 @@
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "node/im/core/im_worker.h"
+#include "node/im/core/user.h"
 #include "node/im/hub/im_hub_core.h"
 
 struct hub_publish_call {
     struct hub_link_call call;
+    struct scheduler_task task;
     struct publication_request request;
     hub_publish_done_fn done;
     void *arg;
@@ -29,13 +31,33 @@ static void hub_publish_applied(void *arg, int rc, const char *etag)
     hub_link_return(&c->call);
 }
 
+static void hub_publish_count(struct span subscriber, void *arg)
+{
+    (void)subscriber;
+    ++*(uint64_t *)arg;
+}
+
+static void hub_publish_scheduled(struct scheduler_task *task)
+{
+    struct hub_publish_call *c = CONTAINER_OF(task, struct hub_publish_call, task);
+    struct im_worker *w = c->call.link->worker;
+    struct user *u = c->request.state && !w->is_closing ? user_find(w, c->request.user) : NULL;
+    uint64_t count = 0;
+
+    if (u)
+        user_each_subscriber(u, hub_publish_count, &count);
+    scheduler_charge(w, count * SCHEDULER_COST_RECIPIENT);
+    publication_submit(w, &c->request, hub_publish_applied, c);
+}
+
 static void hub_publish_run(struct hub_link_call *call)
 {
     struct hub_publish_call *c = CONTAINER_OF(call, struct hub_publish_call, call);
+    c->task.run = hub_publish_scheduled;
     if (c->rc < 0)
         hub_link_return(call);
     else
-        publication_submit(call->link->worker, &c->request, hub_publish_applied, c);
+        scheduler_submit(call->link->worker, &c->task, SCHEDULER_SERVER);
 }
 
 static void hub_publish_done(struct hub_link_call *call, bool is_closed)
@@ -86,15 +108,31 @@ void hub_publish(struct im_hub *hub, const struct publication_request *request,
 
 struct hub_publish_device_call {
     struct hub_link_call call;
+    struct scheduler_task task;
     struct publication_device change;
     char user[];
 };
 
+static void hub_publish_device_scheduled(struct scheduler_task *task)
+{
+    struct hub_publish_device_call *c =
+        CONTAINER_OF(task, struct hub_publish_device_call, task);
+    publication_set_device(c->call.link->worker, span_text(c->user), &c->change);
+    hub_link_return(&c->call);
+}
+
+/* It waits in the same queue as publications, which keeps their order. */
 static void hub_publish_device_run(struct hub_link_call *call)
 {
-    const struct hub_publish_device_call *c =
+    struct hub_publish_device_call *c =
         CONTAINER_OF(call, struct hub_publish_device_call, call);
-    publication_set_device(call->link->worker, span_text(c->user), &c->change);
+    c->task.run = hub_publish_device_scheduled;
+    scheduler_submit(call->link->worker, &c->task, SCHEDULER_SERVER);
+}
+
+static void hub_publish_device_done(struct hub_link_call *call, bool is_closed)
+{
+    (void)call, (void)is_closed;
 }
 
 static void hub_publish_device_release(struct hub_link_call *call)
@@ -107,10 +145,11 @@ void hub_publish_set_device(struct im_hub *hub, struct span user,
 {
     struct hub_publish_device_call *c = mem_zeroed(1, sizeof(*c) + user.size + 1);
     c->call.run = hub_publish_device_run;
+    c->call.done = hub_publish_device_done;
     c->call.release = hub_publish_device_release;
     c->change = *change;
     memcpy(c->user, user.ptr, user.size);
-    hub_link_post(im_hub_link(hub, user), &c->call);
+    im_hub_call(hub, im_hub_link(hub, user), &c->call);
 }
 
 /* ---- Listing ---------------------------------------------------------------------------- */

@@ -10,10 +10,9 @@
 #include "node/im/presence/availability.h"
 #include "node/im/remote/remote_peer.h"
 
-enum { SNAPSHOT_USERS_PER_TURN = 100 };
-
 struct remote_snapshot {
     struct message message;
+    struct scheduler_task task;
     struct im_worker *home, *worker;
     uint64_t peer, number;
     struct strbuf users; /* of this worker, NUL-terminated */
@@ -61,10 +60,14 @@ static bool remote_snapshot_step(struct remote_snapshot *s)
         return false;
     if (s->offset == s->users.size)
         return true;
-    for (int i = 0; i < SNAPSHOT_USERS_PER_TURN && s->offset < s->users.size; i++) {
+    while (s->offset < s->users.size) {
         name = span_text(s->users.data + s->offset);
-        s->offset += name.size + 1;
         s->user = user_find(s->worker, name);
+        const size_t count = s->user ? user_contact_count(s->user) : 0;
+        if (!scheduler_admits(s->worker, &s->task, SCHEDULER_SERVER,
+                              (count + 1) * SCHEDULER_COST_RECIPIENT))
+            break;
+        s->offset += name.size + 1;
         if (s->user)
             user_each_contact(s->user, remote_snapshot_contact, s);
     }
@@ -91,7 +94,13 @@ static void remote_snapshot_arrived(struct message *m, void *owner)
         s->offset = 0;
         strbuf_clear(&s->users);
     }
-    loop_reply(s->worker->loop, m);
+    if (!s->task.is_waiting)
+        loop_reply(s->worker->loop, m);
+}
+
+static void remote_snapshot_scheduled(struct scheduler_task *task)
+{
+    remote_snapshot_arrived(&CONTAINER_OF(task, struct remote_snapshot, task)->message, NULL);
 }
 
 void remote_snapshot_start(struct im_worker *w, uint64_t peer, uint64_t number)
@@ -100,6 +109,7 @@ void remote_snapshot_start(struct im_worker *w, uint64_t peer, uint64_t number)
 
     *s = (struct remote_snapshot){
         .message = {.deliver = remote_snapshot_arrived, .discard = remote_snapshot_free},
+        .task.run = remote_snapshot_scheduled,
         .home = w,
         .worker = w->im->workers[0],
         .peer = peer,

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Repeats the presence of all users for their watchers in a peer cluster. The walk visits one
- * worker after the other, a few users per loop iteration.
+ * worker after the other, at the pace of its scheduler.
  *
  * Threads: the worker that has the peer's connection. */
 #pragma once

@@ -27,8 +27,8 @@ static const struct {
     [SCHEDULER_CHAT] = {"chat", 64},       [SCHEDULER_ROOM] = {"room", 64},
     [SCHEDULER_OUTPUT] = {"output", 64},   [SCHEDULER_SESSION] = {"session", 32},
     [SCHEDULER_REQUEST] = {"request", 32}, [SCHEDULER_PRESENCE] = {"presence", 16},
-    [SCHEDULER_FLOOD] = {"flood", 4},      [SCHEDULER_BACKGROUND] = {"background", 4},
-    [SCHEDULER_LOGIN] = {"login", 2},
+    [SCHEDULER_SERVER] = {"server", 16},   [SCHEDULER_FLOOD] = {"flood", 4},
+    [SCHEDULER_LOGIN] = {"login", 2},      [SCHEDULER_BACKGROUND] = {"background", 4},
 };
 
 static struct work_window *scheduler_window(struct im_worker *w)
@@ -90,6 +90,7 @@ static void scheduler_step(struct im_worker *w, struct scheduler_task *task, uin
     metric_observe(q->waited, (double)waited_ms / 1e3);
     s->served = q->served = MAX(q->served, s->served);
     s->is_running = true;
+    s->running = task;
     s->running_class = class;
     s->cost = s->fanout_cost = 0;
     task->run(task);
@@ -217,6 +218,24 @@ void scheduler_submit(struct im_worker *w, struct scheduler_task *task,
         scheduler_run(w, task, class);
     else
         scheduler_queue(w, task, class);
+}
+
+bool scheduler_admits(struct im_worker *w, struct scheduler_task *task,
+                      enum scheduler_class class, uint64_t cost)
+{
+    struct scheduler *s = &w->scheduler;
+    if (!s->is_open)
+        return true;
+    if (s->is_running && s->running == task && s->cost < SCHEDULER_SLICE_US) {
+        s->cost += cost;
+        return true;
+    }
+    if (scheduler_is_free(w, class)) {
+        s->window.begun += cost;
+        return true;
+    }
+    scheduler_queue(w, task, class);
+    return false;
 }
 
 void scheduler_cancel(struct im_worker *w, struct scheduler_task *task)

@@ -28,6 +28,7 @@ enum scheduler_class {
     SCHEDULER_SESSION,    /* resumptions and binds */
     SCHEDULER_REQUEST,    /* requests to the server */
     SCHEDULER_PRESENCE,   /* statuses, joins and logouts */
+    SCHEDULER_SERVER,     /* presence from peers, federated servers, phones and programs */
     SCHEDULER_FLOOD,      /* stanzas of a client that has many unfinished ones */
     SCHEDULER_BACKGROUND, /* what no client has asked for */
     SCHEDULER_LOGIN,      /* TLS handshakes and password checks */
@@ -65,6 +66,7 @@ struct scheduler {
     uint64_t probed_cost; /* what the probe will release */
     uint64_t cost;        /* of the running task so far */
     uint64_t began_us;
+    const struct scheduler_task *running; /* only for comparison; it may have been freed */
     enum scheduler_class running_class;
     uint64_t fanout_cost; /* of its current stanza */
     struct metric *delay;
@@ -92,6 +94,11 @@ void scheduler_queue(struct im_worker *w, struct scheduler_task *task,
 /* Runs the task now if it need not wait, and queues it otherwise. */
 void scheduler_submit(struct im_worker *w, struct scheduler_task *task,
                       enum scheduler_class class);
+
+/* For a source that works through a queue of its own, in order: whether its next item may begin.
+ * If so, the cost is charged. Otherwise the task runs later, and should then ask again. */
+bool scheduler_admits(struct im_worker *w, struct scheduler_task *task,
+                      enum scheduler_class class, uint64_t cost);
 
 /* Does nothing if the task is not waiting. */
 void scheduler_cancel(struct im_worker *w, struct scheduler_task *task);

@@ -65,6 +65,27 @@ static void a_task_that_inherits_a_priority_overtakes(void **state)
     IMWORLD_UNTIL(&t->c.nodes[N1], jobs[18].step_count == 1);
 }
 
+static void admit_items(struct scheduler_task *task)
+{
+    struct job *job = CONTAINER_OF(task, struct job, task);
+    while (job->step_count < job->steps_max &&
+           scheduler_admits(job->worker, task, SCHEDULER_SERVER, STEP_COST))
+        job->step_count++;
+}
+
+static void a_queue_of_another_server_is_admitted_in_steps(void **state)
+{
+    struct test *t = *state;
+    struct job chat, items = {{.run = admit_items}, im_worker_at(t->c.nodes[N1].im, 0), 0, 20};
+    admit_items(&items.task);
+    assert_int_equal(items.step_count, 1);
+    job_start(t, &chat, SCHEDULER_CHAT, 1);
+    IMWORLD_UNTIL(&t->c.nodes[N1], chat.step_count == 1);
+    assert_in_range(items.step_count, 1, 4);
+    IMWORLD_UNTIL(&t->c.nodes[N1], items.step_count == 20);
+    assert_false(items.task.is_waiting);
+}
+
 static bool is_any_late(const struct im_worker *w)
 {
     return w->live_receive.peers[0].probe.is_late || w->live_receive.peers[1].probe.is_late;
@@ -145,6 +166,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_quiet_worker_needs_no_probe, imcluster_setup,
                                         imcluster_teardown),
         cmocka_unit_test_setup_teardown(classes_share_by_weight_and_none_starves,
+                                        imcluster_setup, imcluster_teardown),
+        cmocka_unit_test_setup_teardown(a_queue_of_another_server_is_admitted_in_steps,
                                         imcluster_setup, imcluster_teardown),
         cmocka_unit_test_setup_teardown(a_task_that_inherits_a_priority_overtakes,
                                         imcluster_setup, imcluster_teardown),
