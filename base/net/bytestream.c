@@ -11,7 +11,6 @@
 
 #include "base/net/scratch_bio.h"
 #include "base/net/tls_context.h"
-#include "base/sys/metric.h"
 #include "base/util/cleanup.h"
 #include "base/util/container_of.h"
 #include "base/util/err.h"
@@ -39,7 +38,6 @@ struct bytestream {
     size_t wire_sent;   /* bytes of wire already sent */
     struct strbuf held; /* TLS input held back by a pause */
     size_t output_max;
-    struct metric *writes; /* or NULL */
     uint64_t ticket_ms; /* when the last session ticket was sent; 0: no write yet */
     struct wheel_timer deadline;
     struct message turn_end;
@@ -188,8 +186,8 @@ static void stream_send_pending(struct bytestream *b)
     struct span left = strbuf_span(&b->pending);
     if (left.size == 0 || (b->ssl && !b->is_open))
         return;
-    if (b->writes)
-        metric_add(b->writes, 1);
+    if (b->events->flushing)
+        b->events->flushing(b->arg);
     if (!b->ssl)
         stream_add_wire(b, left);
     else
@@ -519,11 +517,6 @@ size_t bytestream_queued(const struct bytestream *b)
 void bytestream_set_output_max(struct bytestream *b, size_t size)
 {
     b->output_max = size;
-}
-
-void bytestream_count_writes(struct bytestream *b, struct metric *writes)
-{
-    b->writes = writes;
 }
 
 void bytestream_pause(struct bytestream *b)

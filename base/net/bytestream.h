@@ -39,6 +39,8 @@ enum {
 struct bytestream_events {
     void (*opened)(void *arg); /* the TLS handshake is done */
     void (*received)(struct span bytes, void *arg);
+    void (*flushing)(
+        void *arg); /* for counting writes; may be NULL, and must not use the stream */
     void (*drained)(void *arg); /* all queued output was passed to the kernel */
     /* rc 0: closed locally, and all queued output reached the kernel. UV_EOF: closed by the
      * peer. UV_ECANCELED: aborted locally. Otherwise the cause of the failure: ERR_FULL (the
@@ -64,10 +66,6 @@ size_t bytestream_queued(const struct bytestream *b);
 
 /* Limits the output queue to size bytes instead of BYTESTREAM_OUTPUT_MAX. */
 void bytestream_set_output_max(struct bytestream *b, size_t size);
-
-/* Counts each turn of the loop that sends the owner's bytes. */
-struct metric;
-void bytestream_count_writes(struct bytestream *b, struct metric *writes);
 
 /* Pauses or resumes reading. While paused, even the end of the connection goes unnoticed. */
 void bytestream_pause(struct bytestream *b);

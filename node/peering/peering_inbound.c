@@ -41,7 +41,7 @@ enum {
     INBOUND_FEATURES_MAX = 16 << 10, /* bytes */
     INBOUND_HEARD_MS = 250,          /* on a slow link, other frames replace late heartbeats */
     INBOUND_WAIT_MS = 700, /* of a frame, for the scheduler; a peer may give up after 1 s */
-    INBOUND_UNREAD_MAX = 1 << 20,    /* bytes of acknowledgements */
+    INBOUND_UNREAD_MAX = 1 << 20, /* bytes of acknowledgements */
 };
 
 enum inbound_state { INBOUND_NEW, INBOUND_PROPOSED, INBOUND_DEFERRED, INBOUND_DONE };

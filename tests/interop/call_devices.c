@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A GStreamer plugin with a camera that shows a blue picture, and a microphone that hears a tone.
- * call_parties.py builds it for Dino. */
+/* A GStreamer plugin with a camera that shows a blue picture, and a microphone that hears a
+ * tone. call_parties.py builds it for Dino. */
 #include <gst/gst.h>
 
 #define PACKAGE "presenced"
 
 static GType device_type;
 
-/* Dino links new elements into its running pipeline, and starts them afterwards. A buffer between
- * these steps is refused as "flushing", which stops its source or queue for the rest of the call.
- * A busy machine widens that gap. With this probe, only the buffer is lost. */
+/* Dino links new elements into its running pipeline, and starts them afterwards. A buffer
+ * between these steps is refused as "flushing", which stops its source or queue for the rest of
+ * the call. A busy machine widens that gap. With this probe, only the buffer is lost. */
 static GstPadProbeReturn push_and_go_on(GstPad *pad, GstPadProbeInfo *info, gpointer data)
 {
     g_autoptr(GstPad) peer = gst_pad_get_peer(pad);
@@ -57,9 +57,9 @@ static void add_device(GstDeviceProvider *provider, const gchar *class, const gc
     g_autoptr(GstCaps) caps = gst_caps_from_string(format);
     g_autoptr(GstStructure) properties = gst_structure_new_empty("test");
 
-    gst_device_provider_device_add(
-        provider, g_object_new(device_type, "display-name", class, "device-class", class, "caps",
-                               caps, "properties", properties, NULL));
+    gst_device_provider_device_add(provider, g_object_new(device_type, "display-name", class,
+                                                          "device-class", class, "caps", caps,
+                                                          "properties", properties, NULL));
 }
 
 static gboolean provider_start(GstDeviceProvider *provider)

@@ -117,9 +117,9 @@ struct im_worker {
     bool has_expiring_mirrors; /* session_mirror_sweep() may find one */
     bool has_spool;            /* all nodes can apply spooled messages */
     bool has_level_2;          /* all nodes know mirrored safe counts and reserved marks */
-    bool has_level_3; /* all nodes know statuses and send marks that are not in the log */
+    bool has_level_3;   /* all nodes know statuses and send marks that are not in the log */
     bool has_late_acks; /* see session_needs_ack() */
-    bool is_alone;    /* no other node of the cluster serves users */
+    bool is_alone;      /* no other node of the cluster serves users */
     void (*closed)(void *arg);
     void *closed_arg;
     struct message closing;

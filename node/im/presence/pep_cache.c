@@ -9,14 +9,10 @@
 #include "base/util/list.h"
 #include "base/util/mem.h"
 #include "base/util/strbuf.h"
-#include "node/im/core/im_worker.h"
 #include "node/im/core/packet.h"
-#include "node/im/core/session_state.h"
 #include "node/im/presence/item_event.h"
-#include "node/im/stream/session_output.h"
 #include "replication/read/read.h"
 #include "replication/read/read_item.h"
-#include "replication/read/routing.h"
 #include "replication/state/statedb_memo.h"
 
 enum { PEP_CACHE_SLOT_SIZE = 96 }; /* an entry's share of the hash map and the allocator */
@@ -203,29 +199,30 @@ static void pep_cache_put_item(struct pep_cache *c, struct span key, uint64_t ve
     pep_cache_put(c, key, version, strbuf_span(&value));
 }
 
-int pep_cache_last_item(struct pep_cache *c, struct session *s,
-                        const struct pep_cache_node *node, struct strbuf *key,
+int pep_cache_last_item(struct pep_cache *c, const struct statedb_view *view,
+                        const struct pep_cache_node *node, struct pep_cache_reader *reader,
                         struct packet **ret_event)
 {
-    const struct statedb_view *view = im_view(s->worker->im);
     const uint64_t version = statedb_memo_user_version(view, node->owner);
+    struct strbuf *key = &reader->key;
 
     strbuf_clear(key);
     strbuf_add(key, span_of(node->owner.ptr, node->owner.size + 1));
     strbuf_add(key, span_of(node->name.ptr, node->name.size + 1));
-    strbuf_add(key, routing_domain(s->live.bare)); /* which adds the delay stamp */
+    strbuf_add(key, reader->domain);
     *ret_event = pep_cache_get_item(c, strbuf_span(key), version, node->owner);
     if (*ret_event)
         return 0;
     const int rc = item_event_read_last(view, node->owner.ptr, node->name.ptr, ret_event);
     struct packet *read = *ret_event;
+    if (!read)
+        return rc;
     struct packet *rendered =
-        read ? session_output_render_event(s, read, read->body.size, read->stamp_us != 0)
-             : NULL;
+        reader->render(reader->session, read, read->body.size, read->stamp_us != 0);
     if (rendered) {
         pep_cache_put_item(c, strbuf_span(key), version, rendered);
         packet_unref(read);
         *ret_event = rendered;
     }
-    return read ? 0 : rc;
+    return 0;
 }

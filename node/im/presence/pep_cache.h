@@ -11,16 +11,16 @@
 #include <stddef.h>
 
 #include "base/util/span.h"
+#include "base/util/strbuf.h"
 #include "presenced/store/v1/store.pb-c.h"
 
 struct packet;
 struct pep_cache;
 struct session;
 struct statedb_view;
-struct strbuf;
 
 enum {
-    /* Bytes with overhead: three items each for 75,000 users. The oldest entries are dropped. */
+    /* Bytes with overhead: three items of 75,000 users. The oldest entries are dropped. */
     PEP_CACHE_SIZE_MAX = 256 << 20,
     PEP_CACHE_ENTRY_MAX = 16 << 10, /* a larger item or list is read each time */
 };
@@ -41,8 +41,16 @@ typedef void (*pep_cache_node_fn)(const struct pep_cache_node *node, void *arg);
 /* Both return 0 or an error of the store. */
 int pep_cache_each_node(struct pep_cache *c, const struct statedb_view *view, struct span owner,
                         pep_cache_node_fn each, void *arg);
-/* ret_event: a PACKET_EVENT for this session, which the caller owns, or NULL if the node has no
- * item any more. key: a buffer that the caller can reuse. */
-int pep_cache_last_item(struct pep_cache *c, struct session *s,
-                        const struct pep_cache_node *node, struct strbuf *key,
+
+struct pep_cache_reader {
+    struct session *session;
+    struct span domain; /* the session's, which is in the delay stamp */
+    /* session_output_render_event() */
+    struct packet *(*render)(struct session *s, const struct packet *event,
+                             size_t unrendered_size, bool is_delayed);
+    struct strbuf key; /* a buffer, which the caller frees */
+};
+/* ret_event: a PACKET_EVENT that the caller owns, or NULL if the node has no item any more. */
+int pep_cache_last_item(struct pep_cache *c, const struct statedb_view *view,
+                        const struct pep_cache_node *node, struct pep_cache_reader *reader,
                         struct packet **ret_event);

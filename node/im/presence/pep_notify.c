@@ -22,6 +22,7 @@
 #include "replication/read/read.h"
 #include "replication/read/read_conversation.h"
 #include "replication/read/read_item.h"
+#include "replication/read/routing.h"
 
 /* ---- Access control --------------------------------------------------------------------- */
 
@@ -203,7 +204,7 @@ struct pep_notify_last {
     struct span known;  /* nodes whose last items it was already sent */
     bool is_subscribed; /* it has just subscribed to the owner */
     bool is_subscriber; /* the owner's roster was read, and says so */
-    struct strbuf key;  /* for the cache */
+    struct pep_cache_reader reader;
 };
 
 static bool pep_notify_sends_last(Store__ItemLast last, bool is_subscribed)
@@ -246,6 +247,7 @@ static void pep_notify_last_node(const struct pep_cache_node *node, void *arg)
 {
     struct pep_notify_last *last = arg;
     struct session *s = last->session;
+    const struct im *im = s->worker->im;
     const struct span shown = span_is(node->name, DIRECTORY_PROFILE_PHOTO_METADATA)
                                   ? SPAN(DIRECTORY_PROFILE_AVATAR_METADATA)
                                   : node->name;
@@ -256,7 +258,7 @@ static void pep_notify_last_node(const struct pep_cache_node *node, void *arg)
         !pep_notify_has(strbuf_span(&s->eventing.interests), shown) ||
         !pep_notify_may_get_last(last, node))
         return;
-    if (pep_cache_last_item(s->worker->im->pep_cache, s, node, &last->key, &p) < 0)
+    if (pep_cache_last_item(im->pep_cache, im_view(im), node, &last->reader, &p) < 0)
         log_error("im: PEP items cannot be read", LOG_SPAN("user", node->owner));
     if (p && !pep_notify_is_waiting(&s->eventing, p))
         session_output_event(s, p, true);
@@ -285,7 +287,8 @@ static void pep_notify_send_last_of(struct session *s, struct span owner, struct
                                     bool is_subscribed)
 {
     struct pep_notify_last last = {
-        .session = s, .known = known, .is_subscribed = is_subscribed};
+        s, known, is_subscribed,
+        .reader = {s, routing_domain(s->live.bare), session_output_render_event, {0}}};
 
     if (!span_equal(owner, s->live.bare) &&
         (user_session_blocks(s->user, &s->live, READ_PRIVACY_MESSAGE, owner) ||
@@ -298,7 +301,7 @@ static void pep_notify_send_last_of(struct session *s, struct span owner, struct
     const struct im *im = s->worker->im;
     if (pep_cache_each_node(im->pep_cache, im_view(im), owner, pep_notify_last_node, &last) < 0)
         log_error("im: PEP nodes cannot be read", LOG_SPAN("user", owner));
-    strbuf_done(&last.key);
+    strbuf_done(&last.reader.key);
 }
 
 static void pep_notify_last_contact(struct span contact, struct user_contact c, void *arg)

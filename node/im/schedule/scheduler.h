@@ -95,8 +95,9 @@ void scheduler_queue(struct im_worker *w, struct scheduler_task *task,
 void scheduler_submit(struct im_worker *w, struct scheduler_task *task,
                       enum scheduler_class class);
 
-/* For a source that works through a queue of its own, in order: whether its next item may begin.
- * If so, the cost is charged. Otherwise the task runs later, and should then ask again. */
+/* For a source that works through a queue of its own, in order: whether its next item may
+ * begin. If so, the cost is charged. Otherwise the task runs later, and should then ask again.
+ */
 bool scheduler_admits(struct im_worker *w, struct scheduler_task *task,
                       enum scheduler_class class, uint64_t cost);
 

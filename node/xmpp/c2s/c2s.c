@@ -23,7 +23,6 @@
 #include "node/xmpp/c2s/c2s_state.h"
 #include "node/xmpp/core/server_info.h"
 #include "node/xmpp/core/stream_channel.h"
-#include "node/xmpp/core/xmpp_metrics.h"
 #include "node/xmpp/web/bosh.h"
 #include "node/xmpp/web/c2s_web.h"
 #include "proto/auth/hashed_token.h"
@@ -477,6 +476,7 @@ static const struct xmpp_stream_hooks c2s_stream_hooks = {
     .serves = c2s_serves, .offer = c2s_offer, .redirect = c2s_should_redirect};
 static const struct bytestream_events c2s_stream_events = {.opened = c2s_opened,
                                                            .received = c2s_received,
+                                                           .flushing = c2s_channel_count_write,
                                                            .drained = c2s_drained,
                                                            .closed = c2s_closed};
 
@@ -586,7 +586,6 @@ void c2s_open(struct c2s_service *s, int fd, const struct sockaddr_storage *peer
         c2s_free(c);
         return;
     }
-    bytestream_count_writes(c->stream, s->config.sign_in.metrics->writes);
     c2s_apply_limits(c);
     loop_timer_after(s->config.loop, &c->deadline, s->config.limits.sign_in_ms);
     if (c->is_direct_tls && listener_kind != C2S_LISTENER_BOSH)

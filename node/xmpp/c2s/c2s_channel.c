@@ -7,6 +7,7 @@
 
 #include "base/event/loop.h"
 #include "base/net/bytestream.h"
+#include "base/sys/metric.h"
 #include "base/util/cleanup.h"
 #include "base/util/mem.h"
 #include "node/im/core/im.h"
@@ -14,6 +15,7 @@
 #include "node/xmpp/c2s/c2s_redirect.h"
 #include "node/xmpp/c2s/c2s_state.h"
 #include "node/xmpp/core/stream_channel.h"
+#include "node/xmpp/core/xmpp_metrics.h"
 #include "node/xmpp/session/xmpp_session.h"
 
 enum {
@@ -123,6 +125,12 @@ static void c2s_channel_write(void *arg, uint64_t seq, struct span bytes)
         c->seq_written = seq;
         c2s_mark_add(c, seq);
     }
+}
+
+void c2s_channel_count_write(void *arg)
+{
+    const struct c2s *c = arg;
+    metric_add(c->service->config.sign_in.metrics->writes, 1);
 }
 
 static void c2s_channel_pause(void *arg, bool is_paused)

@@ -22,3 +22,6 @@ void c2s_channel_look_drained(struct c2s *c);
 
 /* Callback of the connection's drain timer. */
 void c2s_channel_drain_due(struct wheel_timer *timer, void *arg);
+
+/* bytestream_events.flushing */
+void c2s_channel_count_write(void *arg);

@@ -20,7 +20,7 @@ enum {
     XMPP_SM_ANSWER_MS = 250,
     XMPP_SM_ASK_MS = 1000,
     XMPP_SM_JITTER_MS = 8000, /* a late <r/> comes up to this much earlier */
-    XMPP_SM_ASK_COUNT = 32, /* unacknowledged stanzas that trigger <r/> at once */
+    XMPP_SM_ASK_COUNT = 32,   /* unacknowledged stanzas that trigger <r/> at once */
 };
 
 /* Call once the stream channel is joined. */

@@ -15,8 +15,8 @@
 
 enum {
     SETUP_S = 20,
-    TALK_MS = 1500, /* devices keep chatting after the faults end */
-    HEALING_S = 90, /* deadline for recovery */
+    TALK_MS = 1500,    /* devices keep chatting after the faults end */
+    HEALING_S = 90,    /* deadline for recovery */
     SILENT_SEEDS = 16, /* one run in so many ends with a silent connection */
     LOOK_US = 100 * SIM_CLOCK_MS,
 };

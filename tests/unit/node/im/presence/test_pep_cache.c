@@ -5,6 +5,7 @@
 #include "node/im/core/user.h"
 #include "node/im/presence/pep_cache.h"
 #include "node/im/presence/pep_notify.h"
+#include "node/im/stream/session_output.h"
 #include "tests/support/xmppworld.h"
 
 #define ALICE "alice@" IMWORLD_DOMAIN
@@ -33,8 +34,10 @@ static void count_last_item(const struct pep_cache_node *node, void *arg)
     struct cache_walk *walk = arg;
     struct packet *p = NULL;
     struct session *s = user_find(im_worker_of(world.im, SPAN(ALICE)), SPAN(ALICE))->sessions;
-    CLEANUP(strbuf_done) struct strbuf key = {0};
-    assert_int_equal(pep_cache_last_item(walk->cache, s, node, &key, &p), 0);
+    struct pep_cache_reader reader = {
+        s, SPAN(IMWORLD_DOMAIN), session_output_render_event, {0}};
+    assert_int_equal(pep_cache_last_item(walk->cache, im_view(world.im), node, &reader, &p), 0);
+    strbuf_done(&reader.key);
     assert_true(span_has_prefix(p->body, SPAN("<message ")));
     assert_null(strstr(p->body.ptr, "/desk"));
     assert_true(pep_notify_is_wanted(span_of(node->name.ptr, node->name.size + 1), p));
