@@ -605,6 +605,7 @@ int applier_apply(struct statedb_batch *batch, uint64_t index,
         apply_move_follow_withdrawn(&a);
         apply_peer_accounts_follow(&a);
         apply_wall_follow(&a);
+        apply_roster_follow_names(&a);
         apply_counters_write(&a);
         applier_keep_result(&a, header);
     }

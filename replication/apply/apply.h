@@ -62,6 +62,12 @@ struct apply_regrouped {
     bool is_announced;  /* peers need its directory entry again */
 };
 
+/* A contact whose name has changed in the current command (apply_roster.h). */
+struct apply_named {
+    struct apply_named *next;
+    char *contact;
+};
+
 struct apply {
     struct statedb_batch *batch;
     const struct statedb_view *view; /* the batch's view: includes its writes */
@@ -77,6 +83,7 @@ struct apply {
     struct apply_rehomed *rehomed;
     struct apply_withdrawn *withdrawn;
     struct apply_regrouped *regrouped;
+    struct apply_named *named;
     bool has_new_walls, has_new_wall_aliases;
     Store__PeerListRow *peers; /* NULL until first used */
     uint64_t peer;             /* the peer cluster that sent the command's item, or 0 */

@@ -321,6 +321,25 @@ int read_roster_stored(const struct statedb_view *view, struct span user, read_r
     return roster_read(view, user, ROSTER_STORED, each, arg);
 }
 
+struct read_roster_holders read_roster_holders_open(const struct statedb_view *view,
+                                                    struct span contact, int *ret_rc)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+
+    keyspace_text(&key, KEYSPACE_GROUP, contact);
+    strbuf_add_byte(&key, KEYSPACE_MENTION_ROSTER);
+    return (struct read_roster_holders){
+        .cursor = read_cursor_prefix(view, KEYSPACE_MENTIONS, &key, ret_rc)};
+}
+
+bool read_roster_holders_next(struct read_roster_holders *it)
+{
+    if (!read_cursor_next(&it->cursor))
+        return false;
+    it->user = read_tagged_text(it->cursor.key, 1);
+    return true;
+}
+
 /* ---- Version and size ------------------------------------------------------------------- */
 
 struct roster_summary {
@@ -351,13 +370,35 @@ static int roster_summarize(const struct statedb_view *view, struct span user,
     return rc < 0 ? rc : 0;
 }
 
-int read_roster_version(const struct statedb_view *view, struct span user,
-                        const Store__UserRow *row, uint64_t *ret_index)
+int read_roster_last_change(const struct statedb_view *view, struct span user,
+                            const Store__UserRow *row, uint64_t *ret_index)
 {
     struct roster_summary summary = {0};
     const int rc = row->has_contact_groups ? roster_summarize(view, user, &summary) : 0;
 
     *ret_index = MAX(summary.index, row->roster_index);
+    return rc;
+}
+
+int read_roster_names_index(const struct statedb_view *view, uint64_t *ret_index)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0}, value = {0};
+
+    keyspace_cluster(&key, KEYSPACE_GROUP, KEYSPACE_CLUSTER_BULK_NAMES);
+    const int rc = statedb_get(view, KEYSPACE_CLUSTER, strbuf_span(&key), &value);
+    *ret_index = rc == 1 ? keyspace_tail_u64(strbuf_span(&value), sizeof(uint64_t)) : 0;
+    return MIN(rc, 0);
+}
+
+int read_roster_version(const struct statedb_view *view, struct span user,
+                        const Store__UserRow *row, uint64_t *ret_index)
+{
+    uint64_t names_index = 0;
+    int rc = read_roster_last_change(view, user, row, ret_index);
+
+    if (rc == 0)
+        rc = read_roster_names_index(view, &names_index);
+    *ret_index = MAX(*ret_index, names_index);
     return rc;
 }
 

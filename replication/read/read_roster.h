@@ -12,6 +12,7 @@
 
 #include "base/util/span.h"
 #include "presenced/store/v1/store.pb-c.h"
+#include "replication/read/read_cursor.h"
 
 struct arena;
 struct statedb_view;
@@ -44,10 +45,26 @@ bool read_roster_is_subscriber(const struct statedb_view *view, struct span user
 int read_roster_supplied(const struct statedb_view *view, struct span user, struct span contact,
                          struct arena *arena, Store__RosterRow *ret_row);
 
-/* The roster version and the number of listed items. row: from read_user(). They return 0 or an
- * error, and read nothing for a user who is in no group. */
+/* The users who have a stored row for the contact, in byte order. */
+struct read_roster_holders {
+    struct read_cursor cursor;
+    struct span user;
+};
+struct read_roster_holders read_roster_holders_open(const struct statedb_view *view,
+                                                    struct span contact, int *ret_rc);
+bool read_roster_holders_next(struct read_roster_holders *it);
+
+/* The index of the last NAMES feed row, or 0. Returns 0 or an error. */
+int read_roster_names_index(const struct statedb_view *view, uint64_t *ret_index);
+/* The higher of that and read_roster_last_change(). */
 int read_roster_version(const struct statedb_view *view, struct span user,
                         const Store__UserRow *row, uint64_t *ret_index);
+
+/* The index of the last change of the user's rows and groups, and the number of listed items.
+ * row: from read_user(). They return 0 or an error, and read nothing for a user who is in no
+ * group. */
+int read_roster_last_change(const struct statedb_view *view, struct span user,
+                            const Store__UserRow *row, uint64_t *ret_index);
 int read_roster_count(const struct statedb_view *view, struct span user,
                       const Store__UserRow *row, uint32_t *ret_count);
 

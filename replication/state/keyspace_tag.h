@@ -31,6 +31,7 @@
     X(KEYSPACE_CLUSTER_PURGE, 'u')                                                             \
     X(KEYSPACE_CLUSTER_ADDRESS, 'h')                                                           \
     X(KEYSPACE_CLUSTER_LAST_RENAME, 'w')                                                       \
+    X(KEYSPACE_CLUSTER_BULK_NAMES, 'N')                                                        \
     X(KEYSPACE_CLUSTER_TOKEN_SCAN, 'x')                                                        \
     X(KEYSPACE_CLUSTER_COMPLIANCE, 'C')                                                        \
     X(KEYSPACE_CLUSTER_GRACE, 'G')                                                             \

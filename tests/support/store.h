@@ -546,6 +546,7 @@ static inline bool store_feed_word(uint64_t index, const Store__FeedRow *row,
     const char *word = row->kind == STORE__FEED_ROW__KIND__ITEM           ? "item"
                        : row->kind == STORE__FEED_ROW__KIND__ANNOUNCEMENT ? "announced"
                        : row->contact_group                               ? "group"
+                       : row->kind == STORE__FEED_ROW__KIND__NAMES        ? "names"
                        : row->kind >= STORE__FEED_ROW__KIND__TEAM_ROOMS   ? "room"
                                                                           : words[row->kind];
     strbuf_printf(arg, "%s%s:%.*s", ((struct strbuf *)arg)->size ? " " : "", word, size,

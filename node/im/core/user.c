@@ -437,7 +437,7 @@ int user_open(struct im_worker *w, struct span name, struct user **ret_user)
         return ERR_NOT_FOUND;
     const bool is_disabled = row->is_disabled || row->is_im_disabled;
     uint64_t changed_index = 0;
-    rc = read_roster_version(im_view(w->im), name, row, &changed_index);
+    rc = read_roster_last_change(im_view(w->im), name, row, &changed_index);
     if (row->block_index > changed_index)
         changed_index = row->block_index;
     if (rc < 0)

@@ -213,6 +213,7 @@ static void feed_user_row(struct user *u, uint64_t index, const Store__FeedRow *
     case STORE__FEED_ROW__KIND__AUTHORITY:
     case STORE__FEED_ROW__KIND__CONTACT_GROUP:
     case STORE__FEED_ROW__KIND__TEAM_ROOMS:
+    case STORE__FEED_ROW__KIND__NAMES:
     case STORE__FEED_ROW__KIND__ANNOUNCEMENT:
     case STORE__FEED_ROW__KIND__ROOM_MESSAGE:
     case STORE__FEED_ROW__KIND__ROOM_OCCUPANT:
@@ -406,6 +407,11 @@ static bool feed_row(uint64_t index, const Store__FeedRow *row,
     if (row->contact_group) {
         walk->count += ROWS_A_TURN_MAX; /* it may read a whole group, so the turn ends */
         group_backlog_follow(w, index, row->contact_group, presentity_group_changed);
+        return true;
+    }
+    if (row->kind == STORE__FEED_ROW__KIND__NAMES) {
+        walk->count += ROWS_A_TURN_MAX; /* it reads the holders of many contacts */
+        group_backlog_follow_names(w, index, row);
         return true;
     }
     if (row->kind == STORE__FEED_ROW__KIND__TEAM_ROOMS) {

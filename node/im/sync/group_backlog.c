@@ -67,6 +67,13 @@ static void backlog_await_client(struct session *s, uint64_t index)
     *oldest = index;
 }
 
+/* The resumption's update mirrors the index. */
+static void backlog_note_replay(struct session *s, uint64_t index)
+{
+    if (!s->live.group_index || index < s->live.group_index)
+        s->live.group_index = index;
+}
+
 static void backlog_free_first(struct group_backlog_queue *queue)
 {
     struct group_backlog_task *task = queue->first;
@@ -310,7 +317,7 @@ static bool backlog_is_roster_older(const struct user *u, uint64_t index)
     READ_OWNED Store__UserRow *row = NULL;
     uint64_t version = 0;
     const bool is_read = read_user(view, user_name(u), &row) == 1 &&
-                         read_roster_version(view, user_name(u), row, &version) == 0;
+                         read_roster_last_change(view, user_name(u), row, &version) == 0;
 
     return is_read && version < index;
 }
@@ -335,8 +342,8 @@ static void backlog_add_session(struct backlog_change *c, struct session *s, uns
     task.since_ms = c->since_ms;
     backlog_add(w, &w->groups.viewers, session_info_id(s), task);
     backlog_await_client(s, c->index);
-    if (c->is_replayed && (!s->live.group_index || c->index < s->live.group_index))
-        s->live.group_index = c->index; /* the resumption's update mirrors it */
+    if (c->is_replayed)
+        backlog_note_replay(s, c->index);
 }
 
 static bool backlog_is_removed(const struct user *u)
@@ -407,6 +414,77 @@ void group_backlog_follow(struct im_worker *w, uint64_t index,
     backlog_change_done(&c);
 }
 
+/* ---- Names from the directory ----------------------------------------------------------- */
+
+/* Extends the session's last task if possible, so that a backlog costs only the addresses. That
+ * task keeps its older index, which is then the version of no complete roster. */
+static void backlog_add_name(struct session *s, uint64_t index, struct span contact)
+{
+    struct im_worker *w = s->worker;
+    const struct group_backlog_queue *queue =
+        hashmap_find(&w->groups.viewers, session_info_id(s));
+    const bool is_extended = queue && queue->last->is_for_names;
+    struct group_backlog_names *names =
+        is_extended ? queue->last->names : mem_zeroed(1, sizeof(*names));
+
+    strbuf_add(&names->text, contact);
+    strbuf_add_byte(&names->text, '\0');
+    if (is_extended)
+        return;
+    names->references = 1;
+    backlog_add(
+        w, &w->groups.viewers, session_info_id(s),
+        (struct group_backlog_task){.names = names, .index = index, .is_for_names = true});
+    backlog_release(names);
+    backlog_await_client(s, index);
+}
+
+void group_backlog_follow_names(struct im_worker *w, uint64_t index, const Store__FeedRow *row)
+{
+    for (size_t i = 0; i < row->n_added && hashmap_count(&w->sessions) > 0; i++) {
+        const struct span contact = span_text(row->added[i]);
+        int rc = 0;
+        READ_EACH (read_roster_holders, it, im_view(w->im), contact, &rc) {
+            const struct user *u = user_find(w, it.user);
+            for (struct session *s = u ? u->sessions : NULL; s; s = s->next)
+                if (s->live.wants_roster)
+                    backlog_add_name(s, index, contact);
+        }
+        if (rc < 0)
+            log_error("im: users with a contact cannot be read", LOG_RC(rc));
+    }
+}
+
+struct backlog_names_replay {
+    struct session *session;
+    uint64_t index;
+};
+
+static bool backlog_replay_name(struct span contact, const Store__RosterRow *row, void *arg)
+{
+    const struct backlog_names_replay *replay = arg;
+
+    if (row->is_listed && !row->name[0]) {
+        backlog_add_name(replay->session, replay->index, contact);
+        backlog_note_replay(replay->session, replay->index);
+    }
+    return true;
+}
+
+/* Covers the NAMES rows from this index on. One roster is far shorter than those rows. */
+static bool backlog_replay_names(struct session *s, uint64_t index)
+{
+    const struct statedb_view *view = im_view(s->worker->im);
+    struct backlog_names_replay replay = {s, index};
+    uint64_t last = 0;
+
+    if (!s->live.wants_roster)
+        return true;
+    return read_roster_names_index(view, &last) == 0 &&
+           (last < index ||
+            read_roster_stored(view, s->live.bare, backlog_replay_name, &replay) == 0);
+}
+
 /* ---- Takeover --------------------------------------------------------------------------- */
 
 /* Whether the user may have had a role at the event. Does not read the group's users. */
@@ -471,6 +549,8 @@ bool group_backlog_take_over(struct session *s, uint64_t last_index)
     struct backlog_takeover takeover = {s, last_index};
     const uint64_t oldest = s->live.group_index;
 
+    if (!backlog_replay_names(s, oldest ? MIN(oldest, last_index + 1) : last_index + 1))
+        return false;
     if (!oldest)
         return true;
     backlog_await_client(s, oldest);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What a worker still has to tell its clients about changes of directory groups.
+/* What a worker still has to tell its clients about changes of directory groups, and about bulk
+ * changes of names in the directory.
  *
  * One row of the change feed may change a thousand items in a thousand rosters. The worker's
  * caches follow at once. The roster pushes and the presence wait here, and group_push.h sends
@@ -35,6 +36,7 @@ struct group_backlog_task {
     bool is_replayed;
     bool affects_presence;
     bool skips_unlisted; /* the contacts are not members, so most are not in the roster */
+    bool is_for_names;   /* skips the items that have their own name; `names` may grow */
 };
 
 /* Tasks in the order of the log. Never empty. */
@@ -66,8 +68,11 @@ void group_backlog_follow(struct im_worker *w, uint64_t index,
  * from which its client may have missed presence; 0 if the row is older than that. */
 void group_backlog_replay(struct session *s, uint64_t index,
                           const Store__ContactGroupEvent *event, uint64_t since_ms);
+/* Takes a NAMES row of the change feed. */
+void group_backlog_follow_names(struct im_worker *w, uint64_t index, const Store__FeedRow *row);
 /* Replays the rows up to last_index whose pushes were still unconfirmed on the session's former
- * node. Returns false if the feed no longer has them. */
+ * node. Returns false if the feed no longer has them. If a NAMES row is among those or after
+ * them, it pushes all items that have the directory's name. Call it before any other push. */
 bool group_backlog_take_over(struct session *s, uint64_t last_index);
 
 /* Queues a revocation for one session (a full JID). Unless it is subscribed again, it gets

@@ -44,11 +44,14 @@ static struct group_backlog_task push_take(struct group_backlog_queue *queue, st
     return *task;
 }
 
-static bool push_is_listed(const struct session *s, struct span contact)
+static bool push_is_skipped(const struct session *s, const struct group_backlog_task *task,
+                            struct span contact)
 {
     READ_OWNED Store__RosterRow *row = NULL;
-    return read_roster_item(im_view(s->worker->im), s->live.bare, contact, &row) == 1 &&
-           row->is_listed;
+    if (!task->skips_unlisted && !task->is_for_names)
+        return false;
+    return read_roster_item(im_view(s->worker->im), s->live.bare, contact, &row) != 1 ||
+           !row->is_listed || (task->is_for_names && row->name[0]);
 }
 
 /* The former node may not have delivered the revocation. For an old change the resources that
@@ -70,7 +73,7 @@ static void push_missed_revocation(struct session *s, const struct group_backlog
 static void push_contact(struct session *s, const struct group_backlog_task *task,
                          struct span contact, uint64_t version, struct actor_msg_fan *probes)
 {
-    if (s->is_ending || (task->skips_unlisted && !push_is_listed(s, contact)))
+    if (s->is_ending || push_is_skipped(s, task, contact))
         return;
     if (s->live.wants_roster)
         session_output_roster(s, contact, version);
