@@ -18,6 +18,7 @@
 #include "replication/read/read.h"
 #include "replication/read/read_history.h"
 #include "replication/read/read_node.h"
+#include "replication/read/read_source.h"
 #include "replication/replica.h"
 
 /* ---- Export --------------------------------------------------------------------------- */
@@ -203,6 +204,20 @@ static void xep0227_call_continue(struct xep0227_call_restore *restore)
         xep0227_call_finish(restore);
 }
 
+/* Replaces the digests of the account's contacts with one row that lists them. */
+static void xep0227_call_fold_digests(const struct admin_hooks_restore *piece,
+                                      Store__Command *account)
+{
+    if (account->n_sources == 0 || !read_node_has_level(piece->view, LEVEL_IMPORTED_LISTS))
+        return;
+    Store__SourceRow *list = read_source(NULL, KEYSPACE_SOURCE_IMPORTED, piece->user, "",
+                                         account->n_sources, piece->arena);
+    for (size_t i = 0; i < account->n_sources; i++)
+        list->values[list->n_values++] = read_source_item(account->sources[i]);
+    account->sources[0] = list;
+    account->n_sources = 1;
+}
+
 /* Moves contacts into the command that creates the account, which costs far less than a command
  * for each. A bad one keeps its command, so that it is refused by name. */
 static void xep0227_call_fold_contacts(struct admin_hooks_restore *piece)
@@ -227,6 +242,7 @@ static void xep0227_call_fold_contacts(struct admin_hooks_restore *piece)
         account->sources[account->n_sources++] = c->sources[0];
     }
     piece->command_count = kept;
+    xep0227_call_fold_digests(piece, account);
 }
 
 /* Sets the piece's user and mode. Returns false after failing the call. */

@@ -38,6 +38,7 @@ struct xep0227_import {
     struct hashmap seen; /* used during the call; see import_output.h */
     uint64_t archive_end_us;
     Store__SourceRow *digest;
+    Store__SourceRow *contact_digests; /* read_source_item(); NULL until it is read */
 };
 
 /* Parses complete elements. Set the first group of members, and zero the rest. Returns 0,

@@ -104,8 +104,9 @@ enum {
     LEVEL_SSO_ONLY = 5,
     LEVEL_FILE_CONTROLS = 5, /* files can be removed, private and scanned */
     LEVEL_WALLS = 5,
-    LEVEL_BULK_NAMES = 5, /* many new names give all rosters one new version */
-    LEVEL_HOLDERS = 5,    /* a later holder of an address has other occupant IDs */
+    LEVEL_BULK_NAMES = 5,     /* many new names give all rosters one new version */
+    LEVEL_IMPORTED_LISTS = 5, /* one row has the digests of a new account's contacts */
+    LEVEL_HOLDERS = 5,        /* a later holder of an address has other occupant IDs */
     LEVEL_MIRROR_AVATARS = 5,
     LEVEL_PREFS_ADDRESSES = 5, /* all archive preferences follow a rename or a removal */
     LEVEL_LATE_ACKS = 5,       /* a takeover allows for SESSION_ACK_DELAY_MS */

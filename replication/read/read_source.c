@@ -71,6 +71,11 @@ Store__SourceRow *read_source_of_room(const struct statedb_view *view,
                            "", 0, arena);
 }
 
+uint64_t read_source_item(const Store__SourceRow *row)
+{
+    return keyspace_tail_u64(span_of(row->key.data, row->key.len), sizeof(uint64_t));
+}
+
 bool read_source_has(const Store__SourceRow *row, size_t first, uint64_t value)
 {
     while (first < row->n_values && row->values[first] != value)

@@ -37,6 +37,10 @@ Store__SourceRow *read_source(const struct statedb_view *view, enum keyspace_sou
 Store__SourceRow *read_source_of_room(const struct statedb_view *view,
                                       const Store__RoomRow *room, struct arena *arena);
 
+/* From level 5 on, the KEYSPACE_SOURCE_IMPORTED row with the item "" lists the contacts that
+ * were created with the account. This returns the value that stands for an item's row in it. */
+uint64_t read_source_item(const Store__SourceRow *row);
+
 /* The value for a row of a contact list, from the digests of its contact and its group. */
 static inline uint64_t read_source_list_row(uint64_t contact, uint64_t group)
 {

@@ -7,6 +7,7 @@
 #include "admin/cli/core/cli_transport.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
+#include "base/util/list.h"
 #include "base/util/mem.h"
 #include "proto/http/h2_client.h"
 #include "proto/rpc/rpc_client.h"
@@ -20,6 +21,14 @@ enum {
     IDLE_MAX_MS = 60000,
 };
 
+struct cli_client_pending {
+    struct cli_client_pending *next;
+    struct cli_client *client;
+    struct rpc_client *rpc;                 /* NULL once the call has ended */
+    const ProtobufCMessageDescriptor *type; /* of the response */
+    struct cli_reply reply;
+};
+
 struct cli_client {
     struct cli_transport *transport;
     struct h2_client *http;
@@ -27,11 +36,9 @@ struct cli_client {
     uint32_t timeout_ms;
     bool is_consistent;
     const char *token;
-    const ProtobufCMessageDescriptor *type; /* of the pending response */
-    struct cli_reply *reply;
+    struct cli_client_pending *calls; /* in flight */
     void (*each)(const void *message, void *arg);
     void *each_arg;
-    bool is_over;
 };
 
 static void client_wrote(void *arg)
@@ -80,28 +87,27 @@ void cli_client_set_reader(struct cli_client *c, void (*each)(const void *messag
 
 static void client_received(struct span message, void *arg)
 {
-    struct cli_client *c = arg;
-    if (c->each && c->reply->answer)
-        protobuf_c_message_free_unpacked(STEAL(c->reply->answer), NULL);
-    if (!c->reply->answer)
-        c->reply->answer = protobuf_c_message_unpack(c->type, NULL, message.size,
-                                                     (const uint8_t *)message.ptr);
-    if (c->each && c->reply->answer)
-        c->each(c->reply->answer, c->each_arg);
+    struct cli_client_pending *call = arg;
+    const struct cli_client *c = call->client;
+    struct cli_reply *reply = &call->reply;
+    if (c->each && reply->answer)
+        protobuf_c_message_free_unpacked(STEAL(reply->answer), NULL);
+    if (!reply->answer)
+        reply->answer = protobuf_c_message_unpack(call->type, NULL, message.size,
+                                                  (const uint8_t *)message.ptr);
+    if (c->each && reply->answer)
+        c->each(reply->answer, c->each_arg);
 }
 
 static void client_ended(const struct rpc_client_outcome *outcome, void *arg)
 {
-    struct cli_client *c = arg;
-    struct cli_reply *reply = c->reply;
-    c->is_over = true;
+    struct cli_client_pending *call = arg;
+    struct cli_reply *reply = &call->reply;
+    call->rpc = NULL;
+    CHAIN_REMOVE(&call->client->calls, call, next);
     reply->status = (int)outcome->status;
-    if (reply->status == RPC_STATUS_OK && reply->answer) {
-        const struct span warning = rpc_notice_of(reply->answer).warning;
-        if (warning.size > 0)
-            (void)fprintf(stderr, "warning: %.*s\n", SPAN_ARG(warning));
+    if (reply->status == RPC_STATUS_OK && reply->answer)
         return;
-    }
     if (reply->status == RPC_STATUS_OK) {
         reply->status = RPC_STATUS_INTERNAL;
         strbuf_add_text(&reply->message, "cannot parse the node's response");
@@ -112,18 +118,26 @@ static void client_ended(const struct rpc_client_outcome *outcome, void *arg)
         strbuf_add(&reply->hint, outcome->hint);
 }
 
-/* Sends and receives until the call has ended. Returns 0 or a gRPC status. */
-static int client_run(struct cli_client *c)
+/* Sends what the connection has ready. Returns 0 or a gRPC status. */
+static int client_send(struct cli_client *c)
 {
     CLEANUP(strbuf_wipe) struct strbuf out = {0};
-    while (!c->is_over) {
-        do {
-            strbuf_clear(&out);
-            if (h2_client_fetch(c->http, &out) < 0 ||
-                cli_transport_write(c->transport, out.data, out.size) < 0)
-                return RPC_STATUS_UNAVAILABLE;
-        } while (out.size > 0);
-        if (c->is_over)
+    do {
+        strbuf_clear(&out);
+        if (h2_client_fetch(c->http, &out) < 0 ||
+            cli_transport_write(c->transport, out.data, out.size) < 0)
+            return RPC_STATUS_UNAVAILABLE;
+    } while (out.size > 0);
+    return 0;
+}
+
+/* Sends and receives until the call has ended. Returns 0 or a gRPC status. */
+static int client_run(struct cli_client *c, const struct cli_client_pending *call)
+{
+    while (call->rpc) {
+        if (client_send(c) != 0)
+            return RPC_STATUS_UNAVAILABLE;
+        if (!call->rpc)
             break;
         char buffer[16384];
         const ssize_t got = cli_transport_read(c->transport, buffer, sizeof(buffer));
@@ -133,6 +147,35 @@ static int client_run(struct cli_client *c)
             return RPC_STATUS_UNAVAILABLE;
     }
     return 0;
+}
+
+/* Ends all calls in flight, and gives up the connection. */
+static void client_fail(struct cli_client *c, int status)
+{
+    c->usable_until_ms = 0;
+    for (struct cli_client_pending *call = STEAL(c->calls); call; call = call->next) {
+        struct cli_reply *reply = &call->reply;
+        if (call->rpc)
+            rpc_client_cancel(STEAL(call->rpc));
+        cli_client_reply_done(reply);
+        reply->status = status;
+        strbuf_add_text(&reply->message, status == RPC_STATUS_DEADLINE_EXCEEDED
+                                             ? "the node did not answer in time"
+                                             : "the connection to the node was lost");
+        if (!c->each)
+            strbuf_add_text(&reply->hint,
+                            "check whether the change was applied before you retry");
+    }
+}
+
+static void client_finish(const struct cli_client_pending *call)
+{
+    struct cli_client *c = call->client;
+    const int status = client_run(c, call);
+    if (status == 0)
+        c->usable_until_ms = monoclock_ms() + IDLE_MAX_MS;
+    else
+        client_fail(c, status);
 }
 
 /* Returns false, with the reply filled in, if the node is unreachable. */
@@ -149,10 +192,9 @@ static bool client_ensure_connection(struct cli_client *c, struct cli_reply *rep
     return true;
 }
 
-const ProtobufCMessage *cli_client_call(struct cli_client *c,
-                                        const struct rpc_signature *method,
-                                        const ProtobufCMessage *request,
-                                        struct cli_reply *ret_reply)
+struct cli_client_pending *cli_client_begin(struct cli_client *c,
+                                            const struct rpc_signature *method,
+                                            const ProtobufCMessage *request)
 {
     static const struct rpc_client_events events = {.received = client_received,
                                                     .ended = client_ended};
@@ -160,6 +202,7 @@ const ProtobufCMessage *cli_client_call(struct cli_client *c,
     CLEANUP(strbuf_wipe) struct strbuf authorization = {0};
     if (c->token && c->token[0])
         strbuf_printf(&authorization, "Bearer %.*s", (int)strcspn(c->token, " \r\n"), c->token);
+    struct cli_client_pending *call = mem_zeroed(1, sizeof(*call));
     const struct rpc_client_config config = {.path = method->path,
                                              .authorization = authorization.data,
                                              .authority = cli_transport_authority(c->transport),
@@ -168,34 +211,50 @@ const ProtobufCMessage *cli_client_call(struct cli_client *c,
                                              .message_max = ANSWER_MAX,
                                              .field = c->is_consistent ? &consistent : NULL,
                                              .events = &events,
-                                             .arg = c};
+                                             .arg = call};
     assert(request->descriptor == method->in);
-    *ret_reply = (struct cli_reply){0};
-    if (!client_ensure_connection(c, ret_reply))
-        return NULL;
-    c->reply = ret_reply;
-    c->type = method->out;
-    c->is_over = false;
-    struct rpc_client *call = rpc_client_begin(c->http, &config);
-    if (call) {
-        rpc_client_send(call, request);
-        rpc_client_finish(call);
+    *call = (struct cli_client_pending){.client = c, .type = method->out};
+    if (c->calls)
+        call->rpc = rpc_client_begin(c->http, &config);
+    if (!call->rpc) {
+        while (c->calls) /* a new connection would lose their answers */
+            client_finish(c->calls);
+        if (!client_ensure_connection(c, &call->reply))
+            return call;
+        call->rpc = rpc_client_begin(c->http, &config);
     }
-    const int rc = call ? client_run(c) : RPC_STATUS_UNAVAILABLE;
-    c->usable_until_ms = rc == 0 ? monoclock_ms() + IDLE_MAX_MS : 0;
-    if (c->is_over)
-        return ret_reply->status == RPC_STATUS_OK ? ret_reply->answer : NULL;
-    if (call)
-        rpc_client_cancel(call);
-    cli_client_reply_done(ret_reply);
-    ret_reply->status = rc;
-    strbuf_add_text(&ret_reply->message, rc == RPC_STATUS_DEADLINE_EXCEEDED
-                                             ? "the node did not answer in time"
-                                             : "the connection to the node was lost");
-    if (!c->each)
-        strbuf_add_text(&ret_reply->hint,
-                        "check whether the change was applied before you retry");
-    return NULL;
+    call->next = c->calls;
+    c->calls = call;
+    if (call->rpc) {
+        rpc_client_send(call->rpc, request);
+        rpc_client_finish(call->rpc);
+    }
+    if (!call->rpc || client_send(c) != 0)
+        client_fail(c, RPC_STATUS_UNAVAILABLE);
+    return call;
+}
+
+const ProtobufCMessage *cli_client_await(struct cli_client_pending *call,
+                                         struct cli_reply *ret_reply)
+{
+    if (call->rpc)
+        client_finish(call);
+    *ret_reply = call->reply;
+    free(call);
+    if (ret_reply->status != RPC_STATUS_OK)
+        return NULL;
+    const struct span warning = rpc_notice_of(ret_reply->answer).warning;
+    if (warning.size > 0)
+        (void)fprintf(stderr, "warning: %.*s\n", SPAN_ARG(warning));
+    return ret_reply->answer;
+}
+
+const ProtobufCMessage *cli_client_call(struct cli_client *c,
+                                        const struct rpc_signature *method,
+                                        const ProtobufCMessage *request,
+                                        struct cli_reply *ret_reply)
+{
+    return cli_client_await(cli_client_begin(c, method, request), ret_reply);
 }
 
 void cli_client_reply_done(struct cli_reply *reply)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A blocking gRPC client for sequential calls over the admin socket or TLS.
+/* A blocking gRPC client for calls over the admin socket or TLS.
  *
  * Any time may pass before a call. The client connects again first if the node has closed the
  * connection, or may soon close it as idle. It never repeats a request that it has begun to
@@ -54,6 +54,16 @@ const ProtobufCMessage *cli_client_call(struct cli_client *c,
                                         const ProtobufCMessage *request,
                                         struct cli_reply *ret_reply);
 void cli_client_reply_done(struct cli_reply *reply);
+
+/* The two halves of cli_client_call(), so that several calls can be in flight. The node may
+ * process them in any order. Await each call soon, because only waiting sends a long request's
+ * rest. A transport error fails all calls in flight. Awaiting frees the call. */
+struct cli_client_pending;
+struct cli_client_pending *cli_client_begin(struct cli_client *c,
+                                            const struct rpc_signature *method,
+                                            const ProtobufCMessage *request);
+const ProtobufCMessage *cli_client_await(struct cli_client_pending *call,
+                                         struct cli_reply *ret_reply);
 
 /* Makes the following calls read a stream: each() gets every message, borrowed, and the reply's
  * answer is the last one. The timeout then applies to the silence between messages. */

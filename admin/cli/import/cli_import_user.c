@@ -5,6 +5,7 @@
 
 #include "base/util/cleanup.h"
 #include "presenced/admin/v1/admin.rpc.h"
+#include "proto/auth/address.h"
 #include "proto/rpc/rpc_status.h"
 #include "proto/xml/xml_writer.h"
 
@@ -36,15 +37,16 @@ static bool import_user_add_scram(struct cli_import_user *u, struct span text)
     return true;
 }
 
-void cli_import_user_begin(struct cli_import_user *u, struct cli_import_report *report,
+void cli_import_user_begin(struct cli_import_user *u, struct cli_import_user_queue *queue,
                            const struct xml_node *user, struct span host, size_t line)
 {
     const struct span name = xml_node_attr(user, "name");
     const struct span password = xml_node_attr(user, "password");
-    *u = (struct cli_import_user){.report = report, .line = line, .is_new = true};
+    *u = (struct cli_import_user){
+        .report = queue->report, .queue = queue, .line = line, .is_new = true};
     strbuf_printf(&u->address, "%.*s@%.*s", SPAN_ARG(name), SPAN_ARG(host));
-    if (password.size > 0 && span_equal(password, name))
-        cli_import_report_warn(report, u->address.data,
+    if (password.size > 0 && span_equal(password, name) && cli_import_user_flush(queue))
+        cli_import_report_warn(u->report, u->address.data,
                                "the password is the user name, as Openfire writes for one that "
                                "it cannot read; change it");
     if (password.size > 0 && !import_user_add_scram(u, password))
@@ -53,9 +55,10 @@ void cli_import_user_begin(struct cli_import_user *u, struct cli_import_report *
 
 static void import_user_spool(struct cli_import_user *u)
 {
+    const bool is_running = cli_import_user_flush(u->queue);
     if (!u->spool)
         u->spool = tmpfile();
-    if (u->report->exit_code == CLI_EXIT_OK &&
+    if (is_running &&
         (!u->spool || fwrite(&u->batch.size, sizeof(u->batch.size), 1, u->spool) != 1 ||
          fwrite(u->batch.data, u->batch.size, 1, u->spool) != 1 || fflush(u->spool) != 0)) {
         cli_output_error("free up space in /tmp", "temporary file: %s", strerror(errno));
@@ -95,10 +98,10 @@ static void import_user_count(struct cli_import_user *u,
         cli_import_report_warn(r, u->address.data, answer->warnings[i]);
 }
 
-static void import_user_restore(struct cli_import_user *u, struct span xml)
+/* Sets u->call, unless there is nothing to send. */
+static void import_user_request(struct cli_import_user *u, struct span xml)
 {
     struct cli_import_report *r = u->report;
-    CLEANUP(cli_client_reply_done) struct cli_reply reply = {0};
     Admin__RestoreUserRequest request = ADMIN__RESTORE_USER_REQUEST__INIT;
     if (u->is_refused || r->exit_code != CLI_EXIT_OK || (xml.size == 0 && !u->is_new))
         return;
@@ -108,12 +111,21 @@ static void import_user_restore(struct cli_import_user *u, struct span xml)
     request.is_merge = u->is_new ? r->is_merge : u->is_merge;
     request.with_deleted = cli_command_flag(r->command, "with-deleted") != NULL;
     request.is_dry_run = r->is_dry_run;
-    const Admin__RestoreUserResponse *answer =
-        CLI_TRY(r->command->client, UserService_Restore, &request, &reply);
-    if (reply.status == RPC_STATUS_OK) {
-        import_user_count(u, answer);
+    u->call = cli_client_begin(r->command->client, CLI_REQUEST(UserService_Restore, &request));
+}
+
+/* A request that was in flight when the import stopped is reported only if it has succeeded. */
+static void import_user_await(struct cli_import_user *u)
+{
+    struct cli_import_report *r = u->report;
+    CLEANUP(cli_client_reply_done) struct cli_reply reply = {0};
+    if (!u->call)
         return;
-    }
+    const ProtobufCMessage *answer = cli_client_await(STEAL(u->call), &reply);
+    if (answer)
+        import_user_count(u, (const Admin__RestoreUserResponse *)answer);
+    if (answer || r->exit_code != CLI_EXIT_OK)
+        return;
     cli_import_report_refuse(r, u->line, u->address.data, rpc_status_name(reply.status),
                              strbuf_span(&reply.message).ptr);
     u->is_refused = u->is_new;
@@ -124,6 +136,52 @@ static void import_user_restore(struct cli_import_user *u, struct span xml)
     cli_import_report_fail(r, u->line, "the import has stopped; continue it with --merge");
     if (reply.status == RPC_STATUS_UNAVAILABLE || reply.status == RPC_STATUS_DEADLINE_EXCEEDED)
         r->exit_code = CLI_EXIT_UNREACHABLE;
+}
+
+static void import_user_restore(struct cli_import_user *u, struct span xml)
+{
+    import_user_request(u, xml);
+    import_user_await(u);
+}
+
+static void import_user_finish_oldest(struct cli_import_user_queue *queue)
+{
+    import_user_await(&queue->users[0]);
+    cli_import_user_done(&queue->users[0]);
+    memmove(queue->users, queue->users + 1, --queue->count * sizeof(queue->users[0]));
+}
+
+bool cli_import_user_flush(struct cli_import_user_queue *queue)
+{
+    while (queue->count > 0)
+        import_user_finish_oldest(queue);
+    return queue->report->exit_code == CLI_EXIT_OK;
+}
+
+/* Whether the user needs one request, whose result does not depend on the queue's users. Two
+ * users share their messages, and a file may have a user twice. */
+static bool import_user_is_independent(const struct cli_import_user *u)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    struct address own, other;
+    if (u->password.size > 0 || u->spool || u->batch.size > 0 || u->has_messages ||
+        address_parse_in(strbuf_span(&u->address), &arena, &own) < 0)
+        return false;
+    for (size_t i = 0; i < u->queue->count; i++)
+        if (address_parse_in(strbuf_span(&u->queue->users[i].address), &arena, &other) < 0 ||
+            span_equal(address_bare(&own), address_bare(&other)))
+            return false;
+    return true;
+}
+
+static void import_user_enqueue(struct cli_import_user *u)
+{
+    struct cli_import_user_queue *queue = u->queue;
+    if (queue->count == CLI_IMPORT_USER_WINDOW)
+        import_user_finish_oldest(queue);
+    import_user_request(u, strbuf_span(&u->head));
+    queue->users[queue->count++] = *u;
+    *u = (struct cli_import_user){0};
 }
 
 /* Creates an account with a plain password. If that is refused, Restore either creates it
@@ -161,12 +219,16 @@ static void import_user_send_spool(struct cli_import_user *u)
 void cli_import_user_send(struct cli_import_user *u)
 {
     CLEANUP(strbuf_done) struct strbuf refusal = {0};
-    if (u->password.size > 0 && u->report->exit_code == CLI_EXIT_OK)
-        import_user_create(u, &refusal);
     if (!u->spool && u->head.size + u->batch.size <= IMPORT_USER_BATCH) {
         strbuf_add(&u->head, strbuf_span(&u->batch));
         strbuf_clear(&u->batch);
     }
+    if (import_user_is_independent(u)) {
+        import_user_enqueue(u);
+        return;
+    }
+    if (cli_import_user_flush(u->queue) && u->password.size > 0)
+        import_user_create(u, &refusal);
     import_user_restore(u, strbuf_span(&u->head));
     if (refusal.size > 0 && !u->is_new && !u->is_merge)
         cli_import_report_refuse(u->report, u->line, u->address.data, "INVALID_ARGUMENT",

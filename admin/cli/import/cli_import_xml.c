@@ -32,6 +32,7 @@ static const struct import_xml_list {
 
 struct import_xml_run {
     struct cli_import_report *report;
+    struct cli_import_user_queue queue;
     bool is_checking;        /* the first pass */
     struct hashmap included; /* by device and inode */
     size_t user_count;
@@ -41,6 +42,7 @@ struct import_xml_file {
     struct import_xml_run *run;
     const char *path;
     int nesting;
+    bool may_block; /* a pipe, for which no request may wait */
     struct xml_splitter *splitter;
     struct strbuf host;
     bool is_in_user;
@@ -65,6 +67,8 @@ static bool import_xml_open_list(struct import_xml_file *f, const struct xml_nod
         xml_writer_open(&f->open[f->level], n, SPAN("?")); /* always with xmlns */
         xml_writer_close(&f->close[f->level++], n);
         strbuf_add(&f->ns, n->ns);
+        f->user.has_messages |=
+            xml_node_is(n, "offline-messages", NULL) || xml_node_is(n, "archive", NULL);
         return true;
     }
     return false;
@@ -79,7 +83,7 @@ static bool import_xml_opened(struct xml_node *n, size_t depth, void *arg)
         f->is_in_user = true;
         f->run->user_count++;
         if (!f->run->is_checking)
-            cli_import_user_begin(&f->user, f->run->report, n, strbuf_span(&f->host),
+            cli_import_user_begin(&f->user, &f->run->queue, n, strbuf_span(&f->host),
                                   xml_splitter_line(f->splitter));
     } else if (xml_node_is(n, "host", NULL)) {
         strbuf_clear(&f->host);
@@ -115,6 +119,8 @@ static void import_xml_closed(size_t depth, void *arg)
     if (f->is_in_user && !f->run->is_checking)
         cli_import_user_send(&f->user);
     cli_import_user_done(&f->user);
+    if (f->may_block)
+        (void)cli_import_user_flush(&f->run->queue);
     f->is_in_user = false;
     import_xml_stop_if_failed(f);
 }
@@ -137,7 +143,8 @@ static void import_xml_include(struct import_xml_file *f, struct span href)
                                        "folder, or is nested too deeply");
         return;
     }
-    import_xml_read(f->run, path.data, strbuf_span(&f->host), f->nesting + 1);
+    if (cli_import_user_flush(&f->run->queue))
+        import_xml_read(f->run, path.data, strbuf_span(&f->host), f->nesting + 1);
     f->run->report->file = f->path;
     import_xml_stop_if_failed(f);
 }
@@ -147,8 +154,10 @@ static void import_xml_refuse(const struct import_xml_file *f, const struct xml_
 {
     CLEANUP(strbuf_done) struct strbuf text = {0};
     strbuf_printf(&text, "<%.*s/>: %s", SPAN_ARG(n->name), why);
-    cli_import_report_refuse(f->run->report, xml_splitter_line(f->splitter),
-                             strbuf_span(&f->user.address).ptr, "INVALID_ARGUMENT", text.data);
+    if (cli_import_user_flush(&f->run->queue))
+        cli_import_report_refuse(f->run->report, xml_splitter_line(f->splitter),
+                                 strbuf_span(&f->user.address).ptr, "INVALID_ARGUMENT",
+                                 text.data);
 }
 
 static void import_xml_add(struct import_xml_file *f, const struct xml_node *n, bool is_cut)
@@ -194,7 +203,7 @@ static void import_xml_parse(struct import_xml_file *f, FILE *file)
         error = ferror(file) ? strerror(errno)
                              : xml_splitter_feed(f->splitter, span_of(bytes, got));
     }
-    if (error && f->run->report->exit_code == CLI_EXIT_OK)
+    if (cli_import_user_flush(&f->run->queue) && error)
         cli_import_report_fail(f->run->report, xml_splitter_line(f->splitter), error);
     xml_splitter_free(f->splitter);
     cli_import_user_done(&f->user);
@@ -217,12 +226,13 @@ static void import_xml_read(struct import_xml_run *run, const char *path, struct
         run->report->exit_code = nesting == 1 ? CLI_EXIT_USAGE : CLI_EXIT_REFUSED;
     } else {
         const uint64_t id[] = {st.st_dev, st.st_ino};
-        struct import_xml_file f = {.run = run, .path = path, .nesting = nesting};
+        struct import_xml_file f = {
+            .run = run, .path = path, .nesting = nesting, .may_block = !S_ISREG(st.st_mode)};
         if (nesting > 1)
             (void)hashmap_set(&run->included, span_of(id, sizeof(id)), run);
         /* A pipe can be read only once, so it is not checked first. */
         if ((nesting > 1 || !hashmap_find(&run->included, span_of(id, sizeof(id)))) &&
-            (S_ISREG(st.st_mode) || !run->is_checking)) {
+            (!f.may_block || !run->is_checking)) {
             strbuf_add(&f.host, host);
             import_xml_parse(&f, file);
         }
@@ -233,7 +243,7 @@ static void import_xml_read(struct import_xml_run *run, const char *path, struct
 
 void cli_import_xml_run(struct cli_import_report *report, char *const *files, size_t count)
 {
-    struct import_xml_run run = {.report = report};
+    struct import_xml_run run = {.report = report, .queue = {.report = report}};
     for (int pass = 0; pass < 2; pass++) {
         run.is_checking = pass == 0;
         run.user_count = 0;

@@ -13,14 +13,26 @@ void import_merge_leave_out(struct xep0227_import *in)
                              : "what was deleted here is left out; --with-deleted imports it");
 }
 
-/* An older digest is about an earlier holder of the address. */
-static bool merge_was_imported(const struct xep0227_import *in, const Store__SourceRow *digest)
+/* An older row is about an earlier holder of the address. */
+static bool merge_is_of_account(const struct xep0227_import *in, const Store__SourceRow *row)
 {
     READ_OWNED Store__UserRow *user = NULL;
 
-    return digest->as_of_us && read_user(in->view, span_text(in->user), &user) == 1 &&
-           digest->as_of_us >=
+    return row->as_of_us && read_user(in->view, span_text(in->user), &user) == 1 &&
+           row->as_of_us >=
                (user->first_created_us ? user->first_created_us : user->created_us);
+}
+
+static bool merge_was_imported(struct xep0227_import *in, const Store__SourceRow *digest)
+{
+    if (!in->contact_digests)
+        in->contact_digests = read_source(in->view, KEYSPACE_SOURCE_IMPORTED, in->user, "",
+                                          READ_SOURCE_LIST_MAX, in->arena);
+    const Store__SourceRow *list = in->contact_digests;
+
+    return merge_is_of_account(in, digest) ||
+           (list && read_source_has(list, 0, read_source_item(digest)) &&
+            merge_is_of_account(in, list));
 }
 
 bool import_merge_wants(struct xep0227_import *in, const char *kind, struct span name,

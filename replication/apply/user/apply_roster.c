@@ -3,6 +3,8 @@
 
 #include <limits.h>
 
+#include "base/util/cleanup.h"
+#include "base/util/hashmap.h"
 #include "replication/apply/applier.h"
 #include "replication/apply/apply.h"
 #include "replication/apply/compliance/apply_wall.h"
@@ -94,10 +96,9 @@ bool apply_roster_is_good_put(const char *user, const Store__RosterPut *c)
            roster_is_good_item(c->contact, row->name, row->groups, row->n_groups);
 }
 
-static struct roster_side roster_imported(struct apply *a, struct span user,
+static struct roster_side roster_imported(struct apply *a, struct roster_side s,
                                           const Store__RosterPut *c)
 {
-    struct roster_side s = roster_side_load(a, user, span_text(c->contact));
     s.row = *c->row;
     s.is_touched = true;
     /* An export also has the subscriptions that a directory group supplies. */
@@ -109,11 +110,29 @@ static struct roster_side roster_imported(struct apply *a, struct span user,
     return s;
 }
 
+/* A new account has rows only if requests have waited for it, or if a group lists it. */
+static bool roster_is_empty(struct apply *a, struct span user)
+{
+    const Store__CountersRow *counters = apply_counters(a, user);
+
+    keyspace_pair(&a->key, a->group, user, SPAN(""));
+    return counters->roster_count + counters->pending_count == 0 &&
+           !apply_has(a, KEYSPACE_ROSTER);
+}
+
 void apply_roster_fill(struct apply *a, const Store__UserPut *c)
 {
+    CLEANUP(hashmap_done) struct hashmap filled = {0};
     const struct span name = span_text(c->user);
+    const bool was_empty =
+        c->n_contacts && apply_has_level(a, LEVEL_IMPORTED_LISTS) && roster_is_empty(a, name);
+
     for (size_t i = 0; i < c->n_contacts; i++) {
-        struct roster_side s = roster_imported(a, name, c->contacts[i]);
+        const struct span contact = span_text(c->contacts[i]->contact);
+        const bool is_blank = was_empty && !hashmap_set(&filled, contact, c->contacts[i]);
+        struct roster_side s = roster_imported(
+            a, is_blank ? roster_side_blank(name, contact) : roster_side_load(a, name, contact),
+            c->contacts[i]);
         s.is_silent = true;
         if (s.row.is_listed)
             s.row.index = a->index;
@@ -136,7 +155,8 @@ void apply_roster_put(struct apply *a, const Store__RosterPut *c)
         apply_outcome(a, STORE__RESULT__OUTCOME__NOT_FOUND);
         return;
     }
-    struct roster_side s = roster_imported(a, span_text(c->user), c);
+    struct roster_side s =
+        roster_imported(a, roster_side_load(a, span_text(c->user), span_text(c->contact)), c);
     if (!roster_side_has_space(a, &s, c->items_max)) {
         apply_refuse(a, REFUSAL_OVER_QUOTA);
         return;

@@ -6,24 +6,28 @@
 #include "replication/read/read_cursor.h"
 #include "replication/read/read_roster.h"
 
+struct roster_side roster_side_blank(struct span user, struct span contact)
+{
+    return (struct roster_side){.user = user,
+                                .contact = contact,
+                                .before = STORE__ROSTER_ROW__INIT,
+                                .row = STORE__ROSTER_ROW__INIT,
+                                .supplied = STORE__ROSTER_ROW__INIT};
+}
+
 struct roster_side roster_side_load(struct apply *a, struct span user, struct span contact)
 {
-    struct roster_side s = {
-        .user = user, .contact = contact, .is_outside = !apply_is_local(a, user)};
-    const Store__RosterRow *row = NULL;
+    struct roster_side s = roster_side_blank(user, contact);
 
+    s.is_outside = !apply_is_local(a, user);
     keyspace_pair(&a->key, a->group, user, contact);
-    if (!s.is_outside)
-        row = APPLY_GET(a, KEYSPACE_ROSTER, store__roster_row);
-    store__roster_row__init(&s.row);
+    if (s.is_outside)
+        return s;
+    const Store__RosterRow *row = APPLY_GET(a, KEYSPACE_ROSTER, store__roster_row);
     if (row)
-        s.row = *row;
-    s.before = s.row;
+        s.before = s.row = *row;
     s.exists = row != NULL;
-    store__roster_row__init(&s.supplied);
-    if (!s.is_outside)
-        (void)apply_checked(
-            a, read_roster_supplied(a->view, user, contact, a->arena, &s.supplied));
+    (void)apply_checked(a, read_roster_supplied(a->view, user, contact, a->arena, &s.supplied));
     return s;
 }
 

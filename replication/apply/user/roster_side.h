@@ -23,6 +23,8 @@ struct roster_side {
 };
 
 struct roster_side roster_side_load(struct apply *a, struct span user, struct span contact);
+/* The same without a read, for a local user who has no such row and no directory group. */
+struct roster_side roster_side_blank(struct span user, struct span contact);
 /* Writes the changed row, and updates counters, roster version and feed. */
 void roster_side_save(struct apply *a, struct roster_side *s);
 
