@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """presencectl user import with the files that other servers and spreadsheets write."""
 import base64
+import contextlib
 import json
 import re
 import subprocess
@@ -16,7 +17,8 @@ import client_view as view
 from cases import case, expect, wait_for
 from people import bare, close, server, shared_settings, with_settings
 from portable import scram
-from server import DOMAIN, PASSWORD
+from released import RELEASE_0_5_0, released_build
+from server import DOMAIN, PASSWORD, Server
 from wire import SASL, Wire, can_sign_in, show, signed_in
 
 shared_settings["deletion.grace_days"] = "0"  # so that a purge deletes at once
@@ -73,9 +75,17 @@ def published(node, count):
         for n in range(count)) + "</items></pubsub>"
 
 
-def contact(other):
-    return ("<query xmlns='jabber:iq:roster'>"
-            f"<item jid='{bare(other)}' subscription='both'/></query>")
+def contact(*others):
+    items = "".join(f"<item jid='{bare(other)}' subscription='both'/>" for other in others)
+    return f"<query xmlns='jabber:iq:roster'>{items}</query>"
+
+
+def remove_contacts(node, name, *others):
+    wire = signed_in(node, name, has_presence=False)
+    for other in others:
+        wire.ask(f"<query xmlns='jabber:iq:roster'><item jid='{bare(other)}' "
+                 "subscription='remove'/></query>", "set")
+    wire.leave()
 
 
 @case
@@ -213,6 +223,75 @@ def a_merge_adds_deleted_items_only_on_purpose():
     wire.leave()
     expect("4 items imported, 1 already present" in run(whole, "--with-deleted"), "on purpose")
     expect("0 items imported, 5 already present" in run(whole, "--with-deleted"), "repeated")
+
+
+@case
+def a_merge_knows_the_contacts_of_a_long_roster():
+    """The first 250 are created with the account."""
+    others = [f"k{n:03}" for n in range(260)]
+    run(document(user("long", contact(*others))))
+    remove_contacts(server(), "long", others[0], others[249], others[250])
+    said = run(document(user("long", contact(*others, "new"))), "--merge")
+    expect("1 items imported, 257 already present, 3 deleted here" in said, said)
+
+    server().ctl("user", "remove", "long", "--yes")
+    server().add_users("long")
+    said = run(document(user("long", contact(*others))), "--merge")
+    expect("260 items imported" in said, "the former account's digests were used", said)
+
+
+@case
+def a_merge_knows_the_digests_of_release_0_5_0():
+    with contextlib.closing(Server()) as node:
+        new, node.build = node.build, released_build(RELEASE_0_5_0)
+        file = node.start().folder / "import.xml"
+        file.write_text(document(user("old", contact("x", "y"))))
+        node.ctl("user", "import", file)
+        remove_contacts(node, "old", "x")
+        expect(node.stop() == 0, node.tail())
+        node.build = new
+        file.write_text(document(user("old", contact("x", "y", "z"))))
+        said = node.start().insist("user", "import", file, "--merge").stdout
+        expect("1 items imported, 1 already present, 1 deleted here" in said, said)
+
+
+@case
+def reports_keep_the_order_of_the_file():
+    """The node refuses <what/>, and presencectl refuses <stray/>."""
+    unknown, many = "<what xmlns='urn:x'/>", contact(*(f"k{n}" for n in range(600)))
+    lines = [user("o0", many + unknown), user("o1", unknown), "<stray/>", user("o2", many + unknown),
+             f"<user name='o3' password='a long secret'>{unknown}</user>", user("o4", many),
+             user("O4"), *(user(f"o{n}", unknown) for n in range(5, 12))]
+    result = json.loads(run(document("\n".join(lines)), "-o", "json", status=1))
+    expect([r["line"] - 4 for r in result["refused"]] == [0, 1, 2, 3, 4, *range(6, 14)], result)
+    expect(result["created"] == 12 and result["refused"][5]["code"] == "ALREADY_EXISTS", result)
+
+
+@case
+def a_merge_joins_two_elements_of_one_user():
+    said = run(document(user("double", contact("x")) + user("Double", contact("y"))), "--merge")
+    expect("1 users created, 1 users existed, 2 items imported" in said, said)
+
+
+@case
+def an_interrupted_import_continues():
+    count, roster = 3000, contact(*(f"k{n}" for n in range(10)))
+    account = user("name", roster)
+    with contextlib.closing(Server()) as node:
+        file = node.start().folder / "import.xml"
+        file.write_text(document("".join(account.replace("'name'", f"'i{n}'")
+                                         for n in range(count))))
+        with subprocess.Popen([node.build / "presencectl", "--socket",
+                               node.folder / "run/admin.sock", "user", "import", file], text=True,
+                              stdout=subprocess.PIPE, stderr=subprocess.PIPE) as process:
+            wait_for("a user", lambda: not node.ctl("user", "show", "i9", may_fail=True).returncode)
+            node.kill()
+            errors = process.communicate(timeout=60)[1]
+        expect(process.returncode == 3 and errors.count("import.xml:") == 2
+               and "continue it with --merge" in errors, process.returncode, errors)
+        result = json.loads(node.start().ctl("user", "import", file, "--merge", "-o", "json").stdout)
+        expect(result["created"] + result["existing"] == count and result["existing"] >= 10
+               and result["items"] == 10 * result["created"] and not result["deleted"], result)
 
 
 @case

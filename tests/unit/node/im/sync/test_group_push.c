@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The roster pushes and the presence that follow a change of a directory group. */
+/* The roster pushes and the presence that follow a change of a directory group, and the
+ * pushes for many new names. */
 #include "node/im/core/im_worker.h"
 #include "node/im/core/user.h"
 #include "replication/read/read_feed.h"
 #include "replication/read/read_roster.h"
 #include "tests/support/imcluster.h"
 #include "tests/support/imgroup.h"
+#include "tests/support/named_users.h"
 #include "tests/support/turnedclock.h"
 
 enum { QUEUE_FULL = 1000 }; /* unconfirmed stanzas at which a session gets no more pushes */
@@ -279,6 +281,120 @@ static void adding_a_group_pushes_only_changed_items(void **state)
     assert_int_equal(imclient_times(&t->b, "R " CAROL " to"), 0);
 }
 
+/* Bob has all contacts that name_contacts() names, and a nickname for c0. */
+static void list_contacts(struct imworld *w)
+{
+    struct named_users n;
+    (void)named_users_change(&n, IMWORLD_DOMAIN, APPLY_ROSTER_BULK_NAMES);
+    for (size_t i = 0; i < APPLY_ROSTER_BULK_NAMES; i++) {
+        Store__RosterSet set = STORE__ROSTER_SET__INIT;
+        set.user = (char *)BOB;
+        set.contact = n.users[i].address;
+        set.name = i == 0 ? (char *)"Own" : set.name;
+        imworld_commit(w, STORE_COMMAND(ROSTER_SET, roster_set, &set));
+    }
+}
+
+static void name_contacts(struct imworld *w)
+{
+    struct named_users n;
+    Store__ObjectChange *change =
+        named_users_change(&n, IMWORLD_DOMAIN, APPLY_ROSTER_BULK_NAMES);
+    imworld_commit(w, STORE_COMMAND(OBJECT_CHANGE, object_change, change));
+    assert_int_equal(w->outcome, STORE__RESULT__OUTCOME__DONE);
+}
+
+/* Waits for the last contact, and checks that all without a nickname were pushed so often. */
+static void await_names(struct imclient *c, unsigned times)
+{
+    IMWORLD_UNTIL(c->w, imclient_times(c, "R c15@" IMWORLD_DOMAIN " none") == times &&
+                            imclient_times(c, "R c9@" IMWORLD_DOMAIN " none") == times);
+    for (unsigned i = 0; i < APPLY_ROSTER_BULK_NAMES; i++) {
+        char line[64];
+        (void)snprintf(line, sizeof(line), "R c%u@" IMWORLD_DOMAIN " none", i);
+        assert_int_equal(imclient_times(c, line), i == 0 ? 0 : times);
+    }
+}
+
+static void many_names_are_pushed_with_the_version_last(void **state)
+{
+    struct test *t = *state;
+    struct imworld *w = &t->c.nodes[N2];
+    list_contacts(w);
+    await_pushes(w);
+    log_in(t, &t->b, N2, "bob");
+    name_contacts(w);
+    await_names(&t->b, 1);
+    assert_int_equal(pushed_version, roster_version(w, BOB));
+}
+
+/* The push of Carol overtakes the names, so it must not have the roster's version. */
+static void no_version_is_current_while_names_wait(void **state)
+{
+    struct test *t = *state;
+    struct imworld *w = &t->c.nodes[N2];
+    list_contacts(w);
+    await_pushes(w);
+    log_in(t, &t->b, N2, "bob");
+    for (int i = 0; i < QUEUE_FULL; i++)
+        session_write(t->b.session, SPAN("W unread"));
+    name_contacts(w);
+    name_contacts(w);
+    pushed_version = UINT64_MAX;
+    imworld_subscribe(w, BOB, CAROL, STORE__SUBSCRIBE_KIND__SUBSCRIBE_ASK);
+    IMWORLD_UNTIL(w, pushed_version != UINT64_MAX);
+    assert_int_equal(pushed_version, 0);
+}
+
+enum missed_names { NAMES_WAITED, NAMES_UNCONFIRMED, NAMES_AFTER_THE_FAILURE, NAMES_CONFIRMED };
+
+static void check_names_after_takeover(struct test *t, enum missed_names missed)
+{
+    struct imworld *next = &t->c.nodes[N3];
+    list_contacts(next);
+    await_pushes(&t->c.nodes[N2]);
+    log_in(t, &t->b, N2, "bob");
+    uint64_t h = session_sent(t->b.session);
+    for (int i = 0; missed == NAMES_WAITED && i < QUEUE_FULL; i++)
+        session_write(t->b.session, SPAN("W unread"));
+    if (missed != NAMES_AFTER_THE_FAILURE) {
+        name_contacts(next);
+        IMWORLD_UNTIL(next, mirrored_index(next, &t->b) > 0);
+    }
+    if (missed == NAMES_CONFIRMED) {
+        h = session_sent(t->b.session);
+        assert_int_equal(session_acked(t->b.session, (uint32_t)h), 0);
+        IMWORLD_UNTIL(next, mirrored_index(next, &t->b) == 0);
+    }
+    let_time_pass(next);
+    imcluster_kill(&t->c, N2);
+    if (missed == NAMES_AFTER_THE_FAILURE)
+        name_contacts(next);
+    resume(&t->b2, next, &t->b, h);
+    await_pushes(next);
+    await_names(&t->b2, missed != NAMES_CONFIRMED);
+}
+
+static void takeover_sends_names_that_waited(void **state)
+{
+    check_names_after_takeover(*state, NAMES_WAITED);
+}
+
+static void takeover_sends_unconfirmed_names(void **state)
+{
+    check_names_after_takeover(*state, NAMES_UNCONFIRMED);
+}
+
+static void takeover_sends_names_from_after_the_failure(void **state)
+{
+    check_names_after_takeover(*state, NAMES_AFTER_THE_FAILURE);
+}
+
+static void takeover_repeats_no_old_confirmed_names(void **state)
+{
+    check_names_after_takeover(*state, NAMES_CONFIRMED);
+}
+
 static unsigned visit_count;
 
 static void count_visit(struct im_worker *w, struct span user, bool has_new_roster)
@@ -334,6 +450,12 @@ int main(void)
         GROUP_TEST(a_watcher_learns_late_of_a_removed_group),
         GROUP_TEST(watchers_follow_the_options),
         GROUP_TEST(adding_a_group_pushes_only_changed_items),
+        GROUP_TEST(many_names_are_pushed_with_the_version_last),
+        GROUP_TEST(no_version_is_current_while_names_wait),
+        GROUP_TEST(takeover_sends_names_that_waited),
+        GROUP_TEST(takeover_sends_unconfirmed_names),
+        GROUP_TEST(takeover_sends_names_from_after_the_failure),
+        GROUP_TEST(takeover_repeats_no_old_confirmed_names),
         GROUP_TEST(a_worker_visits_only_the_users_concerned),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -5,6 +5,8 @@
 
 #include "replication/apply/user/apply_roster.h"
 #include "replication/apply/user/roster_table.h"
+#include "replication/raft/level.h"
+#include "tests/support/named_users.h"
 #include "tests/support/store.h"
 
 enum {
@@ -459,6 +461,94 @@ static void waiting_requests_respect_the_limit_after_a_rename(void **state)
     store_close(&s);
 }
 
+static uint64_t roster_version(struct store *s, const char *user)
+{
+    READ_OWNED Store__UserRow *row = NULL;
+    uint64_t version = 0;
+    assert_int_equal(read_user(store_view(s), span_text(user), &row), 1);
+    assert_int_equal(read_roster_version(store_view(s), span_text(user), row, &version), 0);
+    return version;
+}
+
+static void many_names_change_every_version_and_no_roster(void **state)
+{
+    enum { MANY = APPLY_ROSTER_BULK_NAMES };
+    static const struct {
+        uint32_t level;
+        size_t listed, named;
+        bool is_bulk;
+    } rows[] = {
+        {LEVEL_BULK_NAMES, MANY, MANY, true},
+        {LEVEL_BULK_NAMES, MANY, MANY - 1, false},
+        {LEVEL_BULK_NAMES, MANY - 1, MANY, false},
+        {LEVEL_BULK_NAMES - 1, MANY, MANY, false},
+    };
+    (void)state;
+    for (size_t i = 0; i < COUNT_OF(rows); i++) {
+        struct store s;
+        struct named_users n;
+        Store__NodeUp up = STORE__NODE_UP__INIT;
+        store_populate(&s);
+        up.node_id = up.epoch = 1;
+        up.node_name = store_text(&s, "n1");
+        up.level = rows[i].level;
+        (void)store_apply(&s, STORE_COMMAND(NODE_UP, node_up, &up));
+        Store__ObjectChange *change = named_users_change(&n, "demo.example", MANY);
+        for (size_t k = 0; k < rows[i].listed; k++) {
+            Store__RosterSet set = STORE__ROSTER_SET__INIT;
+            set.user = store_text(&s, STORE_ALICE);
+            set.contact = n.users[k].address;
+            (void)store_apply(&s, STORE_COMMAND(ROSTER_SET, roster_set, &set));
+        }
+        change->n_ops = rows[i].named;
+        assert_int_equal(
+            store_apply(&s, STORE_COMMAND(OBJECT_CHANGE, object_change, change)).outcome, DONE);
+
+        const char *feed = store_feed(&s, s.index - 1);
+        assert_int_equal(strstr(feed, "names:") != NULL, rows[i].is_bulk);
+        assert_int_equal(strstr(feed, "roster:alice") == NULL, rows[i].is_bulk);
+        assert_int_equal(roster_version(&s, STORE_ALICE), s.index);
+        assert_int_equal(roster_version(&s, STORE_BOB) == s.index, rows[i].is_bulk);
+        store_close(&s);
+    }
+}
+
+/* The command names alice twice. With is_awaited, her request has created the row already. */
+static void check_fill(bool is_awaited)
+{
+    struct store s;
+    Store__Subscribe ask = STORE__SUBSCRIBE__INIT;
+    Store__RosterRow row = STORE__ROSTER_ROW__INIT;
+    Store__RosterPut alice = STORE__ROSTER_PUT__INIT, *contacts[] = {&alice, &alice};
+    Store__UserPut put = STORE__USER_PUT__INIT;
+    READ_OWNED Store__UserRow *user = NULL;
+    store_populate(&s);
+    (void)store_upgrade(&s);
+    ask.from = alice.contact = store_text(&s, STORE_ALICE);
+    ask.to = put.user = store_text(&s, "dave@demo.example");
+    ask.kind = STORE__SUBSCRIBE_KIND__SUBSCRIBE_ASK;
+    ask.is_approved = ask.is_denial_omitted = true;
+    if (is_awaited)
+        assert_int_equal(store_apply(&s, STORE_COMMAND(SUBSCRIBE, subscribe, &ask)).outcome,
+                         DONE);
+    row.is_listed = row.is_from = true;
+    alice.row = &row;
+    put.contacts = contacts;
+    put.n_contacts = COUNT_OF(contacts);
+    assert_int_equal(store_apply(&s, STORE_COMMAND(USER_PUT, user_put, &put)).outcome, DONE);
+    assert_int_equal(roster_row(&s, STORE_ALICE, put.user).is_to, is_awaited);
+    assert_int_equal(read_user(store_view(&s), span_text(put.user), &user), 1);
+    assert_int_equal(user->roster_count, 1);
+    store_close(&s);
+}
+
+static void a_new_account_counts_each_contact_once(void **state)
+{
+    (void)state;
+    check_fill(false);
+    check_fill(true);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -478,6 +568,8 @@ int main(void)
         cmocka_unit_test(a_component_keeps_its_own_roster),
         cmocka_unit_test(requests_to_unknown_or_blocking_users_are_denied),
         cmocka_unit_test(a_component_is_notified_of_removals),
+        cmocka_unit_test(many_names_change_every_version_and_no_roster),
+        cmocka_unit_test(a_new_account_counts_each_contact_once),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
