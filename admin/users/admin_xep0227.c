@@ -208,8 +208,6 @@ static void xep0227_call_continue(struct xep0227_call_restore *restore)
 static void xep0227_call_fold_digests(const struct admin_hooks_restore *piece,
                                       Store__Command *account)
 {
-    if (account->n_sources == 0 || !read_node_has_level(piece->view, LEVEL_IMPORTED_LISTS))
-        return;
     Store__SourceRow *list = read_source(NULL, KEYSPACE_SOURCE_IMPORTED, piece->user, "",
                                          account->n_sources, piece->arena);
     for (size_t i = 0; i < account->n_sources; i++)
@@ -220,12 +218,12 @@ static void xep0227_call_fold_digests(const struct admin_hooks_restore *piece,
 
 /* Moves contacts into the command that creates the account, which costs far less than a command
  * for each. A bad one keeps its command, so that it is refused by name. */
-static void xep0227_call_fold_contacts(struct admin_hooks_restore *piece)
+static void xep0227_call_fold_contacts(struct admin_hooks_restore *piece, uint32_t level)
 {
     Store__Command *account = piece->command_count ? piece->commands[0] : NULL;
     size_t kept = 1;
     if (!piece->is_new || !account || account->body_case != STORE__COMMAND__BODY_USER_PUT ||
-        account->n_sources > 0 || !read_node_has_level(piece->view, LEVEL_IMPORTED_ROSTERS))
+        account->n_sources > 0 || level < LEVEL_IMPORTED_ROSTERS)
         return;
     Store__UserPut *put = account->user_put;
     put->contacts = arena_zeroed(piece->arena, RESTORE_CONTACTS_MAX * sizeof(void *));
@@ -242,7 +240,8 @@ static void xep0227_call_fold_contacts(struct admin_hooks_restore *piece)
         account->sources[account->n_sources++] = c->sources[0];
     }
     piece->command_count = kept;
-    xep0227_call_fold_digests(piece, account);
+    if (account->n_sources > 0 && level >= LEVEL_IMPORTED_LISTS)
+        xep0227_call_fold_digests(piece, account);
 }
 
 /* Sets the piece's user and mode. Returns false after failing the call. */
@@ -281,9 +280,6 @@ static bool xep0227_call_find_user(struct rpc_call *call,
     }
     piece->is_new = request->is_new && !is_stored;
     piece->is_merge = request->is_merge && is_stored;
-    piece->places_history =
-        read_node_has_level(services_context_view(call), LEVEL_IMPORTED_HISTORY);
-    piece->keeps_digests = read_node_has_level(piece->view, LEVEL_PARTIAL_RESTORE);
     piece->with_deleted = request->with_deleted;
     piece->is_dry_run = request->is_dry_run;
     return true;
@@ -300,6 +296,11 @@ static void admin_xep0227_restore(struct rpc_call *call,
     piece->xml = span_of(request->xml.data, request->xml.len);
     if (!xep0227_call_find_user(call, request, piece))
         return;
+    uint32_t level = 0;
+    if (read_node_level(piece->view, &level) < 0)
+        level = 0;
+    piece->places_history = level >= LEVEL_IMPORTED_HISTORY;
+    piece->keeps_digests = level >= LEVEL_PARTIAL_RESTORE;
     const int read_rc =
         services->hooks->read_piece ? services->hooks->read_piece(piece) : ERR_PROTOCOL;
     if (read_rc < 0) {
@@ -308,7 +309,7 @@ static void admin_xep0227_restore(struct rpc_call *call,
                       read_rc == ERR_TOO_BIG ? "too large or nested too deeply" : "malformed");
         return;
     }
-    xep0227_call_fold_contacts(piece);
+    xep0227_call_fold_contacts(piece, level);
     restore->call = call;
     restore->has_account = !piece->is_new || request->is_dry_run;
     restore->refused = arena_zeroed(

@@ -110,14 +110,12 @@ static struct roster_side roster_imported(struct apply *a, struct roster_side s,
     return s;
 }
 
-/* A new account has rows only if requests have waited for it, or if a group lists it. */
+/* A new account is in no group, and has rows only if requests have waited for it. */
 static bool roster_is_empty(struct apply *a, struct span user)
 {
     const Store__CountersRow *counters = apply_counters(a, user);
 
-    keyspace_pair(&a->key, a->group, user, SPAN(""));
-    return counters->roster_count + counters->pending_count == 0 &&
-           !apply_has(a, KEYSPACE_ROSTER);
+    return counters->roster_count + counters->pending_count == 0;
 }
 
 void apply_roster_fill(struct apply *a, const Store__UserPut *c)
