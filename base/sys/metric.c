@@ -364,9 +364,16 @@ static uint64_t observation_count(const struct metric *m)
     return count;
 }
 
+/* A function metric may count, which needs the lock if the thread has no cells yet. */
+static void metric_lock_for_reading(void)
+{
+    (void)thread_cells();
+    (void)pthread_mutex_lock(&registry.lock);
+}
+
 double metric_value(struct metric *m)
 {
-    (void)pthread_mutex_lock(&registry.lock);
+    metric_lock_for_reading();
     const double value =
         m->type == METRIC_HISTOGRAM ? (double)observation_count(m) : metric_scalar(m);
     (void)pthread_mutex_unlock(&registry.lock);
@@ -376,7 +383,7 @@ double metric_value(struct metric *m)
 double metric_sum(const char *name)
 {
     double sum = 0;
-    (void)pthread_mutex_lock(&registry.lock);
+    metric_lock_for_reading();
     const struct metric_family *family = registry.families;
     while (family && strcmp(family->name, name) != 0)
         family = family->next;
@@ -445,7 +452,7 @@ static void render_family(struct strbuf *out, const struct metric_family *family
 
 void metric_render(struct strbuf *out, bool is_openmetrics)
 {
-    (void)pthread_mutex_lock(&registry.lock);
+    metric_lock_for_reading();
     for (const struct metric_family *f = registry.families; f; f = f->next)
         if (f->metrics)
             render_family(out, f, is_openmetrics);

@@ -30,7 +30,8 @@ enum { METRIC_LABELS_MAX = 4, METRIC_CELLS_MAX = 16384, METRIC_METRICS_MAX = 204
 #define metric_gauge(...)     metric_gauge_labeled(__VA_ARGS__, (const char *)NULL)
 #define metric_histogram(...) metric_histogram_labeled(__VA_ARGS__, (const char *)NULL)
 /* Arguments: name, help, fn, arg, then label/value pairs. The rendering thread calls fn each
- * time; fn must not use this registry. Call metric_forget() before freeing arg. */
+ * time; fn must not use this registry, except for metric_add(). Call metric_forget() before
+ * freeing arg. */
 #define metric_gauge_fn(...)   metric_gauge_fn_labeled(__VA_ARGS__, (const char *)NULL)
 #define metric_counter_fn(...) metric_counter_fn_labeled(__VA_ARGS__, (const char *)NULL)
 

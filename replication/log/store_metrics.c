@@ -1,12 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "replication/log/store_metrics.h"
 
-#include <pthread.h>
-
 #include "base/sys/metric.h"
 
-static pthread_once_t accesses_once = PTHREAD_ONCE_INIT;
-static struct metric *accesses[STORE_METRICS_ACCESSES]; /* written once, before its first use */
+static struct metric *accesses[STORE_METRICS_ACCESSES]; /* written once */
 
 void store_metrics_init(struct store_metrics *m)
 {
@@ -34,10 +31,12 @@ void store_metrics_took(struct metric *histogram, uint64_t from_us, uint64_t to_
     metric_observe(histogram, (double)(to_us - from_us) / 1e6);
 }
 
-static void store_metrics_register(void)
+void store_metrics_register_accesses(void)
 {
     static const char reads[] = "Reads of the state database that reached RocksDB.";
 
+    if (accesses[STORE_METRICS_WRITE])
+        return;
     accesses[STORE_METRICS_WRITE] = metric_counter(
         "store_written_rows_total", "Rows of the state that log entries wrote or deleted.");
     accesses[STORE_METRICS_GET] = metric_counter("store_reads_total", reads, "kind", "get");
@@ -48,6 +47,6 @@ static void store_metrics_register(void)
 
 void store_metrics_count(enum store_metrics_access access)
 {
-    (void)pthread_once(&accesses_once, store_metrics_register);
-    metric_add(accesses[access], 1);
+    if (accesses[access])
+        metric_add(accesses[access], 1);
 }

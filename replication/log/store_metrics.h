@@ -37,5 +37,7 @@ enum store_metrics_access {
     STORE_METRICS_ACCESSES
 };
 
+/* The first call must precede the start of other threads that use the state. */
+void store_metrics_register_accesses(void);
 /* Counts one access to the state. Any thread. */
 void store_metrics_count(enum store_metrics_access access);

@@ -48,6 +48,7 @@ int statedb_open(const char *path, bool may_create, struct statedb **ret_db, str
     if (rc < 0)
         return rc;
     struct statedb *db = mem_zeroed(1, sizeof(*db));
+    store_metrics_register_accesses();
     rwlock_init(&db->lock);
     rwlock_init(&db->memo.lock);
     rwlock_init(&db->walls.lock);
