@@ -47,6 +47,7 @@
 #include "replication/apply/user/apply_device_password.h"
 #include "replication/apply/user/apply_item.h"
 #include "replication/apply/user/apply_member_rows.h"
+#include "replication/apply/user/apply_names.h"
 #include "replication/apply/user/apply_policy.h"
 #include "replication/apply/user/apply_roster.h"
 #include "replication/apply/user/apply_team.h"
@@ -605,7 +606,7 @@ int applier_apply(struct statedb_batch *batch, uint64_t index,
         apply_move_follow_withdrawn(&a);
         apply_peer_accounts_follow(&a);
         apply_wall_follow(&a);
-        apply_roster_follow_names(&a);
+        apply_names_follow(&a);
         apply_counters_write(&a);
         applier_keep_result(&a, header);
     }

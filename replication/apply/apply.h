@@ -62,7 +62,7 @@ struct apply_regrouped {
     bool is_announced;  /* peers need its directory entry again */
 };
 
-/* A contact whose name has changed in the current command (apply_roster.h). */
+/* A contact whose name has changed in the current command (apply_names.h). */
 struct apply_named {
     struct apply_named *next;
     char *contact;

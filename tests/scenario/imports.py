@@ -259,7 +259,8 @@ def a_merge_knows_the_digests_of_release_0_5_0():
 def reports_keep_the_order_of_the_file():
     """The node refuses <what/>, and presencectl refuses <stray/>."""
     unknown, many = "<what xmlns='urn:x'/>", contact(*(f"k{n}" for n in range(600)))
-    lines = [user("o0", many + unknown), user("o1", unknown), "<stray/>", user("o2", many + unknown),
+    lines = [user("o0", many + unknown), user("o1", unknown), "<stray/>",
+             user("o2", many + unknown),
              f"<user name='o3' password='a long secret'>{unknown}</user>", user("o4", many),
              user("O4"), *(user(f"o{n}", unknown) for n in range(5, 12))]
     result = json.loads(run(document("\n".join(lines)), "-o", "json", status=1))
@@ -289,7 +290,8 @@ def an_interrupted_import_continues():
             errors = process.communicate(timeout=60)[1]
         expect(process.returncode == 3 and errors.count("import.xml:") == 2
                and "continue it with --merge" in errors, process.returncode, errors)
-        result = json.loads(node.start().ctl("user", "import", file, "--merge", "-o", "json").stdout)
+        node.start()
+        result = json.loads(node.ctl("user", "import", file, "--merge", "-o", "json").stdout)
         expect(result["created"] + result["existing"] == count and result["existing"] >= 10
                and result["items"] == 10 * result["created"] and not result["deleted"], result)
 

@@ -4,7 +4,7 @@
 
 #include <stdio.h>
 
-#include "replication/apply/user/apply_roster.h"
+#include "replication/apply/user/apply_names.h"
 #include "replication/read/read_object.h"
 
 struct named_user {
@@ -16,8 +16,8 @@ struct named_user {
 };
 
 struct named_users {
-    struct named_user users[APPLY_ROSTER_BULK_NAMES];
-    Store__ObjectOp *ops[APPLY_ROSTER_BULK_NAMES];
+    struct named_user users[APPLY_NAMES_BULK_MIN];
+    Store__ObjectOp *ops[APPLY_NAMES_BULK_MIN];
     Store__ObjectChange change;
 };
 

@@ -119,7 +119,7 @@ static void client_ended(const struct rpc_client_outcome *outcome, void *arg)
 }
 
 /* Sends what the connection has ready. Returns 0 or a gRPC status. */
-static int client_send(struct cli_client *c)
+static int client_send_output(struct cli_client *c)
 {
     CLEANUP(strbuf_wipe) struct strbuf out = {0};
     do {
@@ -135,7 +135,7 @@ static int client_send(struct cli_client *c)
 static int client_run(struct cli_client *c, const struct cli_client_pending *call)
 {
     while (call->rpc) {
-        if (client_send(c) != 0)
+        if (client_send_output(c) != 0)
             return RPC_STATUS_UNAVAILABLE;
         if (!call->rpc)
             break;
@@ -150,7 +150,7 @@ static int client_run(struct cli_client *c, const struct cli_client_pending *cal
 }
 
 /* Ends all calls in flight, and gives up the connection. */
-static void client_fail(struct cli_client *c, int status)
+static void client_fail_calls(struct cli_client *c, int status)
 {
     c->usable_until_ms = 0;
     for (struct cli_client_pending *call = STEAL(c->calls); call; call = call->next) {
@@ -175,7 +175,7 @@ static void client_finish(const struct cli_client_pending *call)
     if (status == 0)
         c->usable_until_ms = monoclock_ms() + IDLE_MAX_MS;
     else
-        client_fail(c, status);
+        client_fail_calls(c, status);
 }
 
 /* Returns false, with the reply filled in, if the node is unreachable. */
@@ -229,8 +229,8 @@ struct cli_client_pending *cli_client_begin(struct cli_client *c,
         rpc_client_send(call->rpc, request);
         rpc_client_finish(call->rpc);
     }
-    if (!call->rpc || client_send(c) != 0)
-        client_fail(c, RPC_STATUS_UNAVAILABLE);
+    if (!call->rpc || client_send_output(c) != 0)
+        client_fail_calls(c, RPC_STATUS_UNAVAILABLE);
     return call;
 }
 

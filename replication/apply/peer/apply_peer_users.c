@@ -13,8 +13,8 @@
 #include "replication/apply/removal/removal_save.h"
 #include "replication/apply/removal/removal_table.h"
 #include "replication/apply/user/apply_address.h"
+#include "replication/apply/user/apply_names.h"
 #include "replication/apply/user/apply_rename.h"
-#include "replication/apply/user/apply_roster.h"
 #include "replication/apply/user/apply_users.h"
 #include "replication/raft/level.h"
 #include "replication/read/read_identity.h"
@@ -148,7 +148,7 @@ void apply_peer_users_receive(struct apply *a, const Peering__DirectoryPage *pag
             page->entries[i]->is_removed && apply_has_level(a, LEVEL_ACCOUNT_IDS))
             apply_users_forget_remote(a, address);
         if (follow_has_new_name(a, page->entries[i]))
-            apply_roster_name_changed(a, address);
+            apply_names_changed(a, address);
         follow_leaver(a, page->entries[i]);
     }
     apply_homes_receive(a, a->peer, page);

@@ -461,14 +461,6 @@ static struct apply_list roster_list(struct apply *a, struct span user)
                : list;
 }
 
-/* The index rows of the users who have a stored row for the contact. */
-static struct apply_list roster_list_holders(struct apply *a, struct span contact, size_t max)
-{
-    keyspace_text(&a->key, a->group, contact);
-    strbuf_add_byte(&a->key, KEYSPACE_MENTION_ROSTER);
-    return apply_list_prefix(a, KEYSPACE_MENTIONS, max);
-}
-
 /* A peer deletes its rows about a removed user anyway. If it can save them, they must still
  * have their subscriptions then. */
 static bool roster_is_saved_by_peer(struct apply *a, const struct roster_side *s)
@@ -504,7 +496,7 @@ static void roster_delete_rows(struct apply *a, struct span user, bool is_remote
 void apply_roster_forget(struct apply *a, struct span user)
 {
     /* Remove the user from other users' rosters. */
-    const struct apply_list list = roster_list_holders(a, user, SIZE_MAX);
+    const struct apply_list list = roster_side_holders(a, user, SIZE_MAX);
     for (size_t i = 0; i < list.count; i++) {
         const struct span other = span_from(keyspace_text_at(list.rows[i].key, 1), 1);
         /* NOLINTNEXTLINE(readability-suspicious-call-argument): the other side's rows */
@@ -525,7 +517,7 @@ void apply_roster_forget_own(struct apply *a, struct span user)
 
 void apply_roster_rename_contact(struct apply *a, struct span from, struct span to)
 {
-    const struct apply_list list = roster_list_holders(a, from, SIZE_MAX);
+    const struct apply_list list = roster_side_holders(a, from, SIZE_MAX);
 
     for (size_t i = 0; i < list.count; i++) {
         const struct span other = span_from(keyspace_text_at(list.rows[i].key, 1), 1);
@@ -588,54 +580,4 @@ void apply_roster_rename_own(struct apply *a, struct span from, struct span to)
         apply_put(a, KEYSPACE_ROSTER, &s.row.base);
         apply_waiting_set(a, to, s.contact, mark);
     }
-}
-
-/* ---- Names from the directory ----------------------------------------------------------- */
-
-static void roster_touch_nameless(struct apply *a, struct span contact)
-{
-    const struct apply_list list = roster_list_holders(a, contact, SIZE_MAX);
-
-    for (size_t i = 0; i < list.count; i++) {
-        const struct span user = span_from(keyspace_text_at(list.rows[i].key, 1), 1);
-        struct roster_side side = roster_side_load(a, user, contact);
-        side.is_touched = !side.row.name[0];
-        roster_side_save(a, &side);
-    }
-}
-
-void apply_roster_name_changed(struct apply *a, struct span contact)
-{
-    if (!apply_has_level(a, LEVEL_ROSTER_NAMES))
-        return;
-    apply_contact_group_name_changed(a, contact);
-    if (!apply_has_level(a, LEVEL_BULK_NAMES)) {
-        roster_touch_nameless(a, contact);
-    } else if (roster_list_holders(a, contact, 1).count > 0) {
-        struct apply_named *named = arena_zeroed(a->arena, sizeof(*named));
-        *named = (struct apply_named){a->named, apply_text(a, contact)};
-        a->named = named;
-    }
-}
-
-void apply_roster_follow_names(struct apply *a)
-{
-    Store__FeedRow row = STORE__FEED_ROW__INIT;
-
-    if (!a->named)
-        return;
-    for (const struct apply_named *named = a->named; named; named = named->next)
-        row.n_added++;
-    row.added = arena_zeroed(a->arena, row.n_added * sizeof(char *));
-    for (size_t i = row.n_added; a->named; a->named = a->named->next)
-        row.added[--i] = a->named->contact;
-    if (row.n_added < APPLY_ROSTER_BULK_NAMES) {
-        for (size_t i = 0; i < row.n_added; i++)
-            roster_touch_nameless(a, span_text(row.added[i]));
-        return;
-    }
-    row.kind = STORE__FEED_ROW__KIND__NAMES;
-    apply_feed(a, &row);
-    keyspace_cluster(&a->key, a->group, KEYSPACE_CLUSTER_BULK_NAMES);
-    apply_put_number(a, KEYSPACE_CLUSTER, a->index);
 }

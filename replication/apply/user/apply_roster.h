@@ -31,15 +31,6 @@ void apply_roster_forget_own(struct apply *a, struct span user);
 void apply_roster_rename_contact(struct apply *a, struct span from, struct span to);
 void apply_roster_rename_own(struct apply *a, struct span from, struct span to);
 
-/* Level 2. The directory's name for a contact has changed. Pushes the items that have no name
- * of their own, and gives their rosters a new version. */
-void apply_roster_name_changed(struct apply *a, struct span contact);
-/* From level 5 on, the stored items wait for this call at the end of the command. With at least
- * APPLY_ROSTER_BULK_NAMES names, it writes no roster: one NAMES feed row lists the contacts,
- * and all rosters get a new version (read_roster_names_index()). */
-enum { APPLY_ROSTER_BULK_NAMES = 16 };
-void apply_roster_follow_names(struct apply *a);
-
 bool apply_roster_is_good_put(const char *user, const Store__RosterPut *c);
 
 /* Stores the good contacts of a user whom this entry has created. That user has no session yet,

@@ -22,6 +22,7 @@
 #include "replication/apply/user/apply_block.h"
 #include "replication/apply/user/apply_contact_group.h"
 #include "replication/apply/user/apply_item.h"
+#include "replication/apply/user/apply_names.h"
 #include "replication/apply/user/apply_policy.h"
 #include "replication/apply/user/apply_pubsub.h"
 #include "replication/apply/user/apply_purge.h"
@@ -359,7 +360,7 @@ void apply_users_account_with_id(struct apply *a, char *user,
         apply_counters_put(a, span_text(user), counters);
     }
     if (row && account->person && directory_has_new_name(row->person, account->person))
-        apply_roster_name_changed(a, span_text(user));
+        apply_names_changed(a, span_text(user));
     if (account->person)
         apply_account_person(a, span_text(user), account->person);
     apply_homes_user_changed(a, span_text(user));

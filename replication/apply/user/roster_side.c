@@ -54,6 +54,13 @@ void roster_side_mention(struct apply *a, const struct roster_side *s, bool is_k
         apply_delete(a, KEYSPACE_MENTIONS);
 }
 
+struct apply_list roster_side_holders(struct apply *a, struct span contact, size_t max)
+{
+    keyspace_text(&a->key, a->group, contact);
+    strbuf_add_byte(&a->key, KEYSPACE_MENTION_ROSTER);
+    return apply_list_prefix(a, KEYSPACE_MENTIONS, max);
+}
+
 void roster_side_count(struct apply *a, const struct roster_side *s)
 {
     const int listed = s->row.is_listed - s->before.is_listed;

@@ -7,10 +7,9 @@
 
 #include "base/util/span.h"
 #include "presenced/store/v1/store.pb-c.h"
+#include "replication/apply/apply.h"
 
 enum { ROSTER_ITEMS_MAX = 1000 * 1000 }; /* default if the command sets no limit */
-
-struct apply;
 
 struct roster_side {
     struct span user, contact;
@@ -31,6 +30,9 @@ void roster_side_save(struct apply *a, struct roster_side *s);
 /* Parts of roster_side_save(): the reverse index, and the counters. */
 void roster_side_mention(struct apply *a, const struct roster_side *s, bool is_kept);
 void roster_side_count(struct apply *a, const struct roster_side *s);
+
+/* The rows of that index for a contact: one for each user who has a stored row for it. */
+struct apply_list roster_side_holders(struct apply *a, struct span contact, size_t max);
 
 /* Whether the row is stored. One that has only a name is for a member of a directory group. */
 bool roster_side_is_kept(struct apply *a, const Store__RosterRow *row);

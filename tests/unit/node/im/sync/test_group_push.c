@@ -285,8 +285,8 @@ static void adding_a_group_pushes_only_changed_items(void **state)
 static void list_contacts(struct imworld *w)
 {
     struct named_users n;
-    (void)named_users_change(&n, IMWORLD_DOMAIN, APPLY_ROSTER_BULK_NAMES);
-    for (size_t i = 0; i < APPLY_ROSTER_BULK_NAMES; i++) {
+    (void)named_users_change(&n, IMWORLD_DOMAIN, APPLY_NAMES_BULK_MIN);
+    for (size_t i = 0; i < APPLY_NAMES_BULK_MIN; i++) {
         Store__RosterSet set = STORE__ROSTER_SET__INIT;
         set.user = (char *)BOB;
         set.contact = n.users[i].address;
@@ -298,8 +298,7 @@ static void list_contacts(struct imworld *w)
 static void name_contacts(struct imworld *w)
 {
     struct named_users n;
-    Store__ObjectChange *change =
-        named_users_change(&n, IMWORLD_DOMAIN, APPLY_ROSTER_BULK_NAMES);
+    Store__ObjectChange *change = named_users_change(&n, IMWORLD_DOMAIN, APPLY_NAMES_BULK_MIN);
     imworld_commit(w, STORE_COMMAND(OBJECT_CHANGE, object_change, change));
     assert_int_equal(w->outcome, STORE__RESULT__OUTCOME__DONE);
 }
@@ -309,7 +308,7 @@ static void await_names(struct imclient *c, unsigned times)
 {
     IMWORLD_UNTIL(c->w, imclient_times(c, "R c15@" IMWORLD_DOMAIN " none") == times &&
                             imclient_times(c, "R c9@" IMWORLD_DOMAIN " none") == times);
-    for (unsigned i = 0; i < APPLY_ROSTER_BULK_NAMES; i++) {
+    for (unsigned i = 0; i < APPLY_NAMES_BULK_MIN; i++) {
         char line[64];
         (void)snprintf(line, sizeof(line), "R c%u@" IMWORLD_DOMAIN " none", i);
         assert_int_equal(imclient_times(c, line), i == 0 ? 0 : times);

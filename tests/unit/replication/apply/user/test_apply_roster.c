@@ -472,7 +472,7 @@ static uint64_t roster_version(struct store *s, const char *user)
 
 static void many_names_change_every_version_and_no_roster(void **state)
 {
-    enum { MANY = APPLY_ROSTER_BULK_NAMES };
+    enum { MANY = APPLY_NAMES_BULK_MIN };
     static const struct {
         uint32_t level;
         size_t listed, named;
