@@ -139,6 +139,22 @@ def a_few_names_leave_other_versions_alone() -> None:
 
 
 @case
+def a_wall_hides_the_name() -> None:
+    with site() as (cluster, slapd):
+        first = cluster.nodes[0]
+        dan = Client(first, "dan")
+        for name in CONTACTS[:2]:
+            dan.ask(f"<query xmlns='jabber:iq:roster'><item jid='{name}@{DOMAIN}'/></query>", "set")
+        first.ctl("team", "join", "traders", "dan")
+        first.ctl("team", "join", "analysts", "c00")
+        first.ctl("wall", "add", "research", "traders", "analysts", "--yes")
+        rename(first, slapd, "Dr")
+        while dan.pushed.count("c00") < 2 or dan.pushed.count("c01") < 2:
+            dan.answer(dan.next())
+        expect(dan.names == {"c00": "", "c01": "Dr c01"}, dan.names)
+
+
+@case
 def a_resumed_client_gets_the_names_after_a_failover() -> None:
     with site() as (cluster, slapd):
         leader, (lost, other) = cluster.leader(), cluster.followers()
