@@ -4,13 +4,13 @@
 #include "base/event/loop.h"
 #include "base/sys/log.h"
 #include "base/util/cleanup.h"
-#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/hashmap.h"
 #include "base/util/mem.h"
 #include "node/im/core/packet.h"
 #include "node/im/remote/remote_domain.h"
 #include "node/im/remote/remote_peer.h"
+#include "node/im/schedule/scheduler.h"
 #include "node/peering/peering_context.h"
 #include "node/peering/peering_item.h"
 #include "node/peering/peering_stanza.h"
@@ -179,30 +179,12 @@ static void receipt_retry(struct wheel_timer *timer, void *arg)
 
 /* ---- Ordering --------------------------------------------------------------------------- */
 
-static void receipt_scheduled(struct scheduler_task *task)
-{
-    struct federation_inbox *inbox = CONTAINER_OF(task, struct federation_inbox, task);
-
-    receipt_advance(inbox);
-    federation_inbox_flush(inbox);
-}
-
-static bool receipt_is_admitted(struct federation_inbox *inbox, const Peering__Item *item)
-{
-    const uint64_t cost = peering_item_bulk_cost(item);
-
-    inbox->task.run = receipt_scheduled;
-    return cost == 0 || inbox->context->is_closing ||
-           scheduler_admits(inbox->context->worker, &inbox->task, SCHEDULER_SERVER, cost);
-}
-
 /* Returns false if the item has to wait. */
 static bool receipt_start(struct federation_inbox *inbox, struct federation_op *op)
 {
     /* A transient item is delivered in its turn, whenever it was recorded. */
     const bool would_overtake = inbox->deferred[op->slot] && !op->needs_record;
-    if ((op->is_durable && (would_overtake || wheel_is_set(&inbox->retry))) ||
-        !receipt_is_admitted(inbox, op->item))
+    if (op->is_durable && (would_overtake || wheel_is_set(&inbox->retry)))
         return false;
     if (op->is_durable) {
         federation_inbox_flush(inbox);
@@ -260,7 +242,7 @@ void federation_inbox_add(struct federation_inbox *inbox, Peering__Item *item,
                               peering_stanza_needs_record(inbox->context->worker, item);
     const bool is_durable = class != FEDERATION_INBOX_TRANSIENT || needs_record;
 
-    if (!is_durable && !inbox->first && receipt_is_admitted(inbox, item)) {
+    if (!is_durable && !inbox->first) {
         receipt_dispatch(inbox, item, origin.home);
         return;
     }
@@ -302,7 +284,6 @@ void federation_inbox_stop(struct federation_inbox *inbox)
     size_t dropped = 0;
 
     wheel_cancel(loop_wheel(inbox->context->loop), &inbox->retry);
-    scheduler_cancel(inbox->context->worker, &inbox->task);
     for (struct federation_op *op = inbox->first; op; op = op->next) {
         if (op->state != RECEIPT_FAILED)
             continue;

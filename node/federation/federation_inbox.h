@@ -4,14 +4,13 @@
  * Messages to store, subscriptions, room requests and the traffic of other servers' rooms go
  * through the Raft log. A transient stanza waits until its sender's earlier ones are committed.
  * A failed proposal is repeated for federation.expiry, because the other server considers the
- * stanza delivered. Presence waits for the scheduler, and later stanzas wait behind it.
+ * stanza delivered.
  *
  * Threads: the service's worker. */
 #pragma once
 
 #include "base/event/wheel.h"
 #include "node/federation/federation_context.h"
-#include "node/im/schedule/scheduler.h"
 
 enum {
     FEDERATION_INBOX_SLOTS =
@@ -35,7 +34,6 @@ struct federation_inbox {
     uint64_t last_index;  /* log index of the last answered proposal */
     struct strbuf spread; /* concatenated packed frames for all nodes */
     struct wheel_timer retry;
-    struct scheduler_task task;
     bool was_full;
 };
 

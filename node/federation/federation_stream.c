@@ -8,6 +8,7 @@
 #include "base/net/bytestream.h"
 #include "base/sys/entropy.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 
 enum {
@@ -124,6 +125,39 @@ static void federation_stream_take(struct federation_stream *s,
     }
 }
 
+static bool federation_stream_is_admitted(struct federation_stream *s)
+{
+    return scheduler_admits(s->context->worker, &s->task, SCHEDULER_SERVER,
+                            SCHEDULER_COST_PROPOSAL);
+}
+
+static void federation_stream_parse(struct federation_stream *s)
+{
+    struct xml_reader_event event;
+
+    while (federation_stream_is_open(s) && !s->task.is_waiting &&
+           xml_reader_next(s->reader, &event) == 1) {
+        const bool is_presence =
+            event.kind == XML_READER_ELEMENT && span_is(event.node->name, "presence");
+        federation_stream_take(s, &event);
+        if (s->is_restarting)
+            xml_reader_restart(s->reader, false);
+        s->is_restarting = false;
+        if (is_presence && federation_stream_is_open(s) && !federation_stream_is_admitted(s))
+            bytestream_pause(s->socket);
+    }
+    if (s->events->idle)
+        s->events->idle(s);
+}
+
+static void federation_stream_scheduled(struct scheduler_task *task)
+{
+    struct federation_stream *s = CONTAINER_OF(task, struct federation_stream, task);
+
+    federation_stream_parse(s);
+    federation_stream_hold(s, s->is_held);
+}
+
 static void federation_stream_received(struct span bytes, void *arg)
 {
     struct federation_stream *s = arg;
@@ -131,17 +165,9 @@ static void federation_stream_received(struct span bytes, void *arg)
     const uint32_t rate = (uint32_t)s->context->settings.rate;
     const uint32_t burst =
         rate < UINT32_MAX / FEDERATION_BURST_S ? FEDERATION_BURST_S * rate : rate;
-    struct xml_reader_event event;
 
     xml_reader_feed(s->reader, bytes);
-    while (federation_stream_is_open(s) && xml_reader_next(s->reader, &event) == 1) {
-        federation_stream_take(s, &event);
-        if (s->is_restarting)
-            xml_reader_restart(s->reader, false);
-        s->is_restarting = false;
-    }
-    if (s->events->idle)
-        s->events->idle(s);
+    federation_stream_parse(s);
     const uint64_t wait_ms =
         token_bucket_charge(&s->bucket, rate, burst, bytes.size, loop_now_ms(loop));
     if (wait_ms == 0 || !federation_stream_is_open(s))
@@ -157,7 +183,7 @@ void federation_stream_hold(struct federation_stream *s, bool is_held)
         return;
     if (is_held)
         bytestream_pause(s->socket);
-    else if (!wheel_is_set(&s->throttle))
+    else if (!wheel_is_set(&s->throttle) && !s->task.is_waiting)
         bytestream_resume(s->socket);
 }
 
@@ -219,6 +245,7 @@ int federation_stream_open(struct federation_stream *s, struct federation_contex
         .events = events,
         .deadline = {.expired = federation_stream_timed_out, .arg = s},
         .throttle = {.expired = federation_stream_unthrottle, .arg = s},
+        .task.run = federation_stream_scheduled,
         .bucket = {.left = (int64_t)context->settings.rate, .at_ms = now_ms}};
     (void)setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof(on));
     (void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &idle_s, sizeof(idle_s));
@@ -239,6 +266,7 @@ void federation_stream_done(struct federation_stream *s)
 {
     wheel_cancel(loop_wheel(s->context->loop), &s->deadline);
     wheel_cancel(loop_wheel(s->context->loop), &s->throttle);
+    scheduler_cancel(s->context->worker, &s->task);
     xml_reader_free(STEAL(s->reader));
     strbuf_done(&s->why);
 }

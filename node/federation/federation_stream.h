@@ -8,6 +8,7 @@
 #include "base/event/wheel.h"
 #include "base/sys/token_bucket.h"
 #include "node/federation/federation_context.h"
+#include "node/im/schedule/scheduler.h"
 #include "proto/xmpp/stream/server_stream.h"
 
 enum { FEDERATION_STREAM_NEGOTIATION_MS = 30000 };
@@ -34,7 +35,8 @@ struct federation_stream {
     struct xml_reader *reader;
     struct wheel_timer deadline, throttle;
     struct token_bucket bucket;
-    struct strbuf why; /* the first reason for its end; empty for an orderly one */
+    struct scheduler_task task; /* after presence, parsing waits for the scheduler */
+    struct strbuf why;          /* the first reason for its end; empty for an orderly one */
     bool has_sent_header, is_restarting, is_held;
 };
 

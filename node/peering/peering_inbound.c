@@ -40,7 +40,7 @@ enum {
     INBOUND_SPREAD_SIZE = 64 << 10,
     INBOUND_FEATURES_MAX = 16 << 10, /* bytes */
     INBOUND_HEARD_MS = 250,          /* on a slow link, other frames replace late heartbeats */
-    INBOUND_WAIT_MS = 700, /* of a frame, for the scheduler; a peer may give up after 1 s */
+    INBOUND_WAIT_MS = 500, /* of a frame, for the scheduler; a peer may give up after 1 s */
     INBOUND_UNREAD_MAX = 1 << 20, /* bytes of acknowledgements */
 };
 

@@ -277,6 +277,26 @@ def rooms_wake_a_device_also_after_its_session():
 
 
 @case
+def an_acknowledged_room_message_is_not_pushed():
+    """The second session has the registration of the first."""
+    phone = Phone(app="ios")
+    owner = signed_in(phone.node, "sender")
+    room = create(owner)
+    for count in (1, 2):
+        entered(phone.wire, room, "Pat")
+        say(owner, room, "read at once")
+        hear(phone.wire, room, "read at once")
+        phone.acknowledge()
+        owner.message(phone.bare, "not acknowledged")
+        expect(phone.types(count) == ["message"] * count, phone.types(count))
+        phone.wire.wait_message("not acknowledged")
+        phone.acknowledge()
+        phone.wire.leave()
+        phone.wire = signed_in(phone.node, phone.name, "phone")
+        phone.wire.enable()
+
+
+@case
 def a_room_message_to_many_devices_is_a_few_log_entries():
     phones = [Phone(app="ios") for _ in range(4)]
     node, providers = world()

@@ -65,6 +65,7 @@ struct session {
     size_t deferred_count;
     uint64_t push_seq;   /* of the last roster or block list push */
     uint64_t urgent_seq; /* of the last stanza whose acknowledgement cannot wait */
+    bool has_push_device, was_push_read; /* for send_marks.c */
     uint64_t flushed_to; /* inbox rows up to here were flushed; 0: not flushed */
     uint64_t queried_to; /* it may have seen archive rows up to here; 0: no query */
 

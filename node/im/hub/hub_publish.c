@@ -63,6 +63,7 @@ static void hub_publish_run(struct hub_link_call *call)
 static void hub_publish_done(struct hub_link_call *call, bool is_closed)
 {
     const struct hub_publish_call *c = CONTAINER_OF(call, struct hub_publish_call, call);
+    call->hub->publish_count--;
     if (c->done)
         c->done(c->arg, is_closed ? ERR_CLOSED : c->rc, span_text(is_closed ? "" : c->etag));
 }
@@ -102,7 +103,9 @@ void hub_publish(struct im_hub *hub, const struct publication_request *request,
         presence_state_ref(request->state);
     c->done = done;
     c->arg = arg;
-    c->rc = hub->call_count >= IM_HUB_CALLS_MAX ? ERR_FULL : 0;
+    /* A caller that gets no answer cannot try again. */
+    const size_t most = done ? IM_HUB_CALLS_MAX : 10 * (size_t)IM_HUB_CALLS_MAX;
+    c->rc = hub->publish_count++ >= most ? ERR_FULL : 0;
     im_hub_call(hub, im_hub_link(hub, request->user), &c->call);
 }
 
@@ -132,7 +135,8 @@ static void hub_publish_device_run(struct hub_link_call *call)
 
 static void hub_publish_device_done(struct hub_link_call *call, bool is_closed)
 {
-    (void)call, (void)is_closed;
+    (void)is_closed;
+    call->hub->publish_count--;
 }
 
 static void hub_publish_device_release(struct hub_link_call *call)
@@ -149,6 +153,7 @@ void hub_publish_set_device(struct im_hub *hub, struct span user,
     c->call.release = hub_publish_device_release;
     c->change = *change;
     memcpy(c->user, user.ptr, user.size);
+    hub->publish_count++;
     im_hub_call(hub, im_hub_link(hub, user), &c->call);
 }
 

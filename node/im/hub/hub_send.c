@@ -185,7 +185,7 @@ static void hub_send_start(struct im_hub *hub, struct span to, struct hub_send_c
     *c = fields;
     c->call = (struct hub_link_call){
         .run = hub_send_run, .done = hub_send_done, .release = hub_send_release};
-    c->rc = hub->call_count >= IM_HUB_CALLS_MAX ? ERR_FULL : 0;
+    c->rc = hub->call_count - hub->publish_count >= IM_HUB_CALLS_MAX ? ERR_FULL : 0;
     char key[IM_PEER_KEY_SIZE];
     im_hub_call(hub, im_hub_link(hub, im_actor(hub->im, to, key)), &c->call);
 }

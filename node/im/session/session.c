@@ -444,6 +444,11 @@ void session_receive(struct session *s)
     availability_receive(s);
 }
 
+void session_expect_push(struct session *s)
+{
+    s->has_push_device = true;
+}
+
 void session_set_carbons(struct session *s, bool is_on)
 {
     s->live.has_carbons = is_on;

@@ -200,6 +200,9 @@ void session_delivered(struct session *s, uint64_t seq);
  * turn. */
 void session_refused(struct session *s, uint64_t seq, bool is_first);
 
+/* The client registers for push notifications. */
+void session_expect_push(struct session *s);
+
 /* Stanzas written and not acknowledged. */
 size_t session_unacked(const struct session *s);
 

@@ -5,9 +5,12 @@
 #include <string.h>
 
 #include "base/event/loop.h"
+#include "base/util/arena.h"
+#include "base/util/cleanup.h"
 #include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
+#include "cluster/services/push/push_device.h"
 #include "node/im/core/im_worker.h"
 #include "node/im/core/session_state.h"
 #include "node/im/stream/session_output.h"
@@ -255,8 +258,23 @@ void send_marks_done(struct send_marks *m)
 
 /* ---- Mirrored marks --------------------------------------------------------------------- */
 
-static bool send_marks_may_mirror(const struct session *s,
-                                  const struct outbound_queue_item *item)
+/* The leader pushes a room's message to a connected device unless the log has its
+ * acknowledgement. The registrations are read once; session_expect_push() reports a later one.
+ */
+static bool send_marks_has_push_device(struct session *s)
+{
+    if (s->was_push_read || !s->worker->unreached.is_push_on)
+        return s->has_push_device;
+    CLEANUP(arena_done) struct arena arena = {0};
+    const struct push_device_list list =
+        push_device_list(im_view(s->worker->im), s->live.bare, &arena);
+    for (size_t i = 0; i < list.count; i++)
+        s->has_push_device |= span_is(s->live.resource, list.devices[i]->resource);
+    s->was_push_read = true;
+    return s->has_push_device;
+}
+
+static bool send_marks_may_mirror(struct session *s, const struct outbound_queue_item *item)
 {
     const struct im_worker *w = s->worker;
     const struct live_session *l = &s->live;
@@ -264,7 +282,8 @@ static bool send_marks_may_mirror(const struct session *s,
     return p && p->room.size && p->kind == PACKET_GROUPCHAT && !item->bounce &&
            span_equal(p->to, p->room) && w->has_level_3 && l->epoch && !w->degraded.is_on &&
            w->peer_count == w->other_node_count && !w->marks.is_slow &&
-           (l->mark_count == 0 || l->mark_seqs[l->mark_count - 1] < item->seq);
+           (l->mark_count == 0 || l->mark_seqs[l->mark_count - 1] < item->seq) &&
+           !send_marks_has_push_device(s);
 }
 
 void send_marks_add(struct session *s, struct outbound_queue_item *item)

@@ -177,6 +177,7 @@ static void enable_store(const struct xmpp_iq *iq, Admin__PushDevice *device)
     else if (oldest && known.count == PUSH_DEVICE_COUNT_MAX)
         push_device_stage_removal(&batch, oldest);
     push_device_stage(&batch, device, OBJECT_BATCH_PUT);
+    session_expect_push(iq->xmpp->session);
     push_room_stage_entered(&batch, xmpp_iq_view(iq), session_id, device);
     enable_commit(iq, &batch);
 }
