@@ -274,6 +274,12 @@ uint32_t *statedb_batch_level(struct statedb_batch *b)
     return &b->level;
 }
 
+/* The tag follows the group. */
+static bool batch_has_tag(struct span key, enum keyspace_cluster tag)
+{
+    return key.size > sizeof(uint32_t) && key.ptr[sizeof(uint32_t)] == (char)tag;
+}
+
 static void batch_set(struct statedb_batch *b, enum keyspace_cf cf, struct span key,
                       struct row_table_value *value, bool is_new)
 {
@@ -281,7 +287,7 @@ static void batch_set(struct statedb_batch *b, enum keyspace_cf cf, struct span 
     row_table_prefetch(&b->db->rows, hash); /* for the commit */
     row_table_put(&b->rows, cf, key, hash, value, is_new);
     store_metrics_count(STORE_METRICS_WRITE);
-    if (cf == KEYSPACE_CLUSTER)
+    if (cf == KEYSPACE_CLUSTER && batch_has_tag(key, KEYSPACE_CLUSTER_NODE))
         b->level = 0;
 }
 
@@ -376,11 +382,9 @@ static void batch_raise_user_versions(struct statedb *db, const struct row_table
 
 static void batch_raise_wall_version(struct statedb *db, const struct row_table_order *order)
 {
-    for (size_t i = 0; i < order->count; i++) {
-        const struct span key = row_table_key(order->rows[i]); /* the tag follows the group */
-        if (key.size > sizeof(uint32_t) && key.ptr[sizeof(uint32_t)] == KEYSPACE_CLUSTER_WALL)
+    for (size_t i = 0; i < order->count; i++)
+        if (batch_has_tag(row_table_key(order->rows[i]), KEYSPACE_CLUSTER_WALL))
             (void)atomic_cell_raise(&db->walls.version, 1);
-    }
 }
 
 int statedb_batch_commit(struct statedb_batch *b, uint64_t index, uint64_t term)
