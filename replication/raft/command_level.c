@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "replication/raft/command_level.h"
 
+#include <assert.h>
 #include <stdbool.h>
 #include <string.h>
 
@@ -215,14 +216,14 @@ static bool level_is_set(const ProtobufCMessage *message, const ProtobufCFieldDe
 
 /* The highest level among the rules for a field of this message. */
 static uint8_t level_of_fields(const struct command_level_table *table,
-                               Store__Command__BodyCase body, const ProtobufCMessage *message)
+                               const ProtobufCMessage *message)
 {
     const ProtobufCMessageDescriptor *type = message->descriptor;
     uint8_t level = 0;
 
     for (size_t i = 0; i < table->count; i++) {
         const struct command_level_rule *rule = &table->rules[i];
-        if (rule->message != type || (rule->body && rule->body != body) || rule->level <= level)
+        if (rule->message != type || rule->level <= level)
             continue;
         const ProtobufCFieldDescriptor *field =
             protobuf_c_message_descriptor_get_field_by_name(type, rule->field);
@@ -234,11 +235,11 @@ static uint8_t level_of_fields(const struct command_level_table *table,
 
 /* The same with the messages inside it. */
 static uint8_t level_of_message(const struct command_level_table *table,
-                                Store__Command__BodyCase body, const ProtobufCMessage *message)
+                                const ProtobufCMessage *message)
 {
     const ProtobufCMessageDescriptor *type = message->descriptor;
     const char *base = (const char *)message;
-    uint8_t level = level_of_fields(table, body, message);
+    uint8_t level = level_of_fields(table, message);
 
     for (unsigned i = 0; i < type->n_fields; i++) {
         const ProtobufCFieldDescriptor *field = &type->fields[i];
@@ -248,18 +249,27 @@ static uint8_t level_of_message(const struct command_level_table *table,
         const void *value = base + field->offset, *quantifier = base + field->quantifier_offset;
         ProtobufCMessage *const *inner = is_list ? *(void *const *)value : value;
         for (size_t k = 0; k < (is_list ? *(const size_t *)quantifier : 1); k++) {
-            const uint8_t found = inner[k] ? level_of_message(table, body, inner[k]) : 0;
+            const uint8_t found = inner[k] ? level_of_message(table, inner[k]) : 0;
             level = (uint8_t)MAX(found, level);
         }
     }
     return level;
 }
 
+/* A command may contain hundreds of messages, so its body's rules are selected only once. */
 uint8_t command_level_by(const struct command_level_table *table, const Store__Command *command)
 {
-    for (size_t i = 0; i < table->count; i++)
-        if ((table->rules[i].body && table->rules[i].body == command->body_case) ||
-            command->n_sources > 0 || command->precondition)
-            return level_of_message(table, command->body_case, &command->base);
-    return 0;
+    struct command_level_rule rules[COUNT_OF(level_rules)];
+    struct command_level_table selected = {.rules = rules};
+    bool has_rule = command->n_sources > 0 || command->precondition;
+
+    for (size_t i = 0; i < table->count; i++) {
+        const struct command_level_rule *rule = &table->rules[i];
+        if (rule->body && rule->body != command->body_case)
+            continue;
+        assert(selected.count < COUNT_OF(rules));
+        rules[selected.count++] = *rule;
+        has_rule = has_rule || rule->body;
+    }
+    return has_rule ? level_of_message(&selected, &command->base) : 0;
 }
