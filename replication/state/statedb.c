@@ -115,6 +115,11 @@ const struct statedb_applied *statedb_get_applied(const struct statedb *db)
     return &db->applied;
 }
 
+uint64_t statedb_view_index(const struct statedb_view *view)
+{
+    return statedb_index(view->db);
+}
+
 uint64_t statedb_index(const struct statedb *db)
 {
     return atomic_cell_get(&db->index);

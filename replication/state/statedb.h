@@ -62,6 +62,8 @@ const struct statedb_applied *statedb_get_flushed(const struct statedb *db);
 
 /* A view of the state that is current at each read; valid until the database is closed. */
 const struct statedb_view *statedb_view(const struct statedb *db);
+/* statedb_index() of its database. Not for the view of a batch. */
+uint64_t statedb_view_index(const struct statedb_view *view);
 
 /* Sets ret_value to the value of a key. Returns 1 if found, 0 if not (ret_value is empty), or a
  * negative error. */

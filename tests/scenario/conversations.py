@@ -95,6 +95,20 @@ def chats_are_paged_counted_and_filtered():
 
 
 @case
+def an_entry_counts_exactly_the_messages_up_to_its_id():
+    """A client adds later messages by itself, so the count and the ID must be of one moment."""
+    for _ in range(4):
+        names = people("me", "ann")
+        me, ann = (online(name) for name in names)
+        tell(ann, me, "1")
+        for number in range(2, 200):
+            ann.message(bare(names[0]), str(number))
+            if number % 2:
+                (found,) = entries(me)
+                expect(found["unread"] == found["body"], found)
+
+
+@case
 def a_chat_is_listed_if_a_privacy_item_allows_it_before_a_block():
     names = people("me", "ann", "ben")
     me, ann, ben = (online(name) for name in names)

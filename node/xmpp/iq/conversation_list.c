@@ -18,6 +18,7 @@
 #include "replication/read/read_team.h"
 #include "replication/read/read_wall_room.h"
 #include "replication/read/routing.h"
+#include "replication/state/statedb.h"
 
 struct list_builder {
     struct conversation_list *list;
@@ -401,6 +402,7 @@ int conversation_list_read(struct conversation_list *list)
     struct list_builder l = {.list = list,
                              .scan = {.view = list->view,
                                       .user = list->user,
+                                      .until = UINT64_MAX,
                                       .horizon = read_conversation_horizon(list->view)}};
     void *value = NULL;
     size_t count = 0;
@@ -417,6 +419,7 @@ int conversation_list_read(struct conversation_list *list)
     l.has_blocks =
         !list->request && list_check(&l, read_has_blocks(list->view, list->user)) == 1;
     list_find(&l);
+    l.scan.until = statedb_view_index(list->view);
     void **order = arena_zeroed(&list->arena, (hashmap_count(&l.entries) + 1) * sizeof(void *));
     for (size_t at = 0; hashmap_next(&l.entries, &at, NULL, &value);)
         if (list_describe_entry(&l, value))

@@ -29,6 +29,8 @@ static bool newest_visit(const struct read_archive_row *row, void *arg)
 {
     const struct newest_reader *r = arg;
 
+    if (row->index > r->scan->until)
+        return true;
     r->scan->byte_count += row->message->body.len;
     return r->each(row, r->arg) && r->scan->byte_count < r->end;
 }

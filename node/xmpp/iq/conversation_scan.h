@@ -53,6 +53,7 @@ struct conversation_scan {
     struct span user;
     struct span name; /* in the directory, or empty; it mentions the user like a nickname */
     uint64_t horizon; /* read_conversation_horizon() */
+    uint64_t until; /* later log entries are left out, so that all searches see the same rows */
     size_t row_count; /* searched for unread messages so far */
     size_t byte_count;
     int rc;
