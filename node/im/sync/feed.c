@@ -115,7 +115,7 @@ static void feed_roster(struct user *u, uint64_t index, const Store__FeedRow *ro
     user_refresh_contact(u, contact);
     for (struct session *s = u->sessions; s; s = s->next)
         if (s->live.wants_roster)
-            session_output_roster(s, contact, index);
+            session_output_roster(s, contact, group_backlog_row_version(u->worker, index));
     if (!could_see && user_contact(u, contact).is_to)
         for (struct session *s = u->sessions; s; s = s->next)
             pep_notify_subscribed(s, contact);

@@ -345,6 +345,36 @@ static void no_version_is_current_while_names_wait(void **state)
     assert_int_equal(pushed_version, 0);
 }
 
+/* The rename of Carol writes ROSTER rows for Bob before the entry's NAMES row. */
+static void a_push_before_the_names_of_its_entry_has_no_version(void **state)
+{
+    struct test *t = *state;
+    struct imworld *w = &t->c.nodes[N2];
+    Store__UserRename rename = STORE__USER_RENAME__INIT;
+    Store__ObjectOp *ops[APPLY_NAMES_BULK_MIN + 1];
+    struct named_users n, carol;
+
+    list_contacts(w);
+    imworld_subscribe(w, BOB, CAROL, STORE__SUBSCRIBE_KIND__SUBSCRIBE_ASK);
+    await_pushes(w);
+    log_in(t, &t->b, N2, "bob");
+    for (int i = 0; i < QUEUE_FULL; i++)
+        session_write(t->b.session, SPAN("W unread"));
+    Store__ObjectChange *change = named_users_change(&n, IMWORLD_DOMAIN, APPLY_NAMES_BULK_MIN);
+    ops[0] = named_users_change(&carol, IMWORLD_DOMAIN, 1)->ops[0];
+    ops[0]->mode = STORE__OBJECT_OP__MODE__REPLACE;
+    ops[0]->former_key = (char *)CAROL;
+    ops[0]->key = ops[0]->row->name = (char *)"caroline@" IMWORLD_DOMAIN;
+    ops[0]->rename = &rename;
+    memcpy(ops + 1, n.ops, sizeof(n.ops));
+    change->ops = ops;
+    change->n_ops = COUNT_OF(ops);
+    pushed_version = UINT64_MAX;
+    imworld_commit(w, STORE_COMMAND(OBJECT_CHANGE, object_change, change));
+    IMWORLD_UNTIL(w, pushed_version != UINT64_MAX);
+    assert_int_equal(pushed_version, 0);
+}
+
 enum missed_names { NAMES_WAITED, NAMES_UNCONFIRMED, NAMES_AFTER_THE_FAILURE, NAMES_CONFIRMED };
 
 static void check_names_after_takeover(struct test *t, enum missed_names missed)
@@ -451,6 +481,7 @@ int main(void)
         GROUP_TEST(adding_a_group_pushes_only_changed_items),
         GROUP_TEST(many_names_are_pushed_with_the_version_last),
         GROUP_TEST(no_version_is_current_while_names_wait),
+        GROUP_TEST(a_push_before_the_names_of_its_entry_has_no_version),
         GROUP_TEST(takeover_sends_names_that_waited),
         GROUP_TEST(takeover_sends_unconfirmed_names),
         GROUP_TEST(takeover_sends_names_from_after_the_failure),
