@@ -614,6 +614,7 @@ int applier_apply(struct statedb_batch *batch, uint64_t index,
         apply_wall_follow_rooms(&a);
         apply_counters_write(&a);
         apply_trim(&a);
+        apply_prefs_index_step(&a);
     }
     strbuf_done(&a.key);
     strbuf_done(&a.value);

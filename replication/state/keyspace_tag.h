@@ -33,6 +33,7 @@
     X(KEYSPACE_CLUSTER_LAST_RENAME, 'w')                                                       \
     X(KEYSPACE_CLUSTER_BULK_NAMES, 'N')                                                        \
     X(KEYSPACE_CLUSTER_TOKEN_SCAN, 'x')                                                        \
+    X(KEYSPACE_CLUSTER_PREFS_SCAN, 'y')                                                        \
     X(KEYSPACE_CLUSTER_COMPLIANCE, 'C')                                                        \
     X(KEYSPACE_CLUSTER_GRACE, 'G')                                                             \
     X(KEYSPACE_CLUSTER_EXPIRY, 'E')                                                            \
@@ -55,6 +56,7 @@ enum keyspace_wall { KEYSPACE_WALL_TAGS(KEYSPACE_TAG_CONSTANT) };
 #define KEYSPACE_MENTION_TAGS(X)                                                               \
     X(KEYSPACE_MENTION_ARCHIVE, 'a')   /* user has archived messages with named */             \
     X(KEYSPACE_MENTION_BLOCK, 'b')     /* user blocks named */                                 \
+    X(KEYSPACE_MENTION_PREFS, 'y')     /* user's archive preferences list named */             \
     X(KEYSPACE_MENTION_ROSTER, 'r')    /* user has a roster row for named */                   \
     X(KEYSPACE_MENTION_ROOM, 'm')      /* user is a room; named is a member or outcast */      \
     X(KEYSPACE_MENTION_PUBSUB, 'n')    /* user is a pubsub node that lists named */            \

@@ -1,12 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "replication/apply/chat/apply_prefs.h"
 
+#include "base/util/cleanup.h"
 #include "replication/apply/user/apply_policy.h"
 #include "replication/raft/level.h"
-#include "replication/read/read_cursor.h"
 #include "replication/read/read_roster.h"
 
-enum { PREFS_NAMES_MAX = 1000 }; /* addresses per list */
+enum {
+    PREFS_NAMES_MAX = 1000,       /* addresses per list */
+    PREFS_STEP_ROWS = 64,         /* rows that one step indexes */
+    PREFS_STEP_BYTES = 32 * 1024, /* a step ends after rows of this size */
+};
 
 static bool prefs_are_addresses(char *const *names, size_t count)
 {
@@ -28,6 +32,54 @@ static void prefs_note(struct apply *a, struct span user, Store__CountersRow__Pr
     apply_counters_put(a, user, counters);
 }
 
+static void prefs_mention(struct apply *a, struct span user, struct span address, bool is_added)
+{
+    keyspace_mention(&a->key, a->group, apply_bare(address), KEYSPACE_MENTION_PREFS, user);
+    if (is_added)
+        apply_put_bytes(a, KEYSPACE_MENTIONS, SPAN(""));
+    else
+        apply_delete(a, KEYSPACE_MENTIONS);
+}
+
+void apply_prefs_index(struct apply *a, struct span user, bool is_added)
+{
+    if (!apply_has_level(a, LEVEL_PREFS_ADDRESSES))
+        return;
+    keyspace_text(&a->key, a->group, user);
+    const Store__ArchivePrefs *prefs = APPLY_GET(a, KEYSPACE_PREFS, store__archive_prefs);
+    for (size_t i = 0; prefs && i < prefs->n_always; i++)
+        prefs_mention(a, user, span_text(prefs->always[i]), is_added);
+    for (size_t i = 0; prefs && i < prefs->n_never; i++)
+        prefs_mention(a, user, span_text(prefs->never[i]), is_added);
+}
+
+/* The progress row has the next key. It is empty once the scan is complete. */
+void apply_prefs_index_step(struct apply *a)
+{
+    CLEANUP(strbuf_done) struct strbuf upper = {0};
+    size_t done = 0;
+
+    if (!apply_has_level(a, LEVEL_PREFS_ADDRESSES))
+        return;
+    keyspace_cluster(&a->key, a->group, KEYSPACE_CLUSTER_PREFS_SCAN);
+    const bool has_begun = apply_has(a, KEYSPACE_CLUSTER);
+    if (has_begun && a->value.size == 0)
+        return;
+    strbuf_add_u32be(&upper, a->group);
+    strbuf_clear(&a->key);
+    strbuf_add(&a->key, strbuf_span(has_begun ? &a->value : &upper));
+    keyspace_after_prefix(&upper);
+    const struct apply_list rows =
+        apply_list_range(a, KEYSPACE_PREFS, strbuf_span(&upper), PREFS_STEP_ROWS + 1);
+    for (size_t size = 0; done < MIN(rows.count, PREFS_STEP_ROWS) && size < PREFS_STEP_BYTES;
+         done++) {
+        apply_prefs_index(a, keyspace_text_at(rows.rows[done].key, 0), true);
+        size += rows.rows[done].value.size;
+    }
+    keyspace_cluster(&a->key, a->group, KEYSPACE_CLUSTER_PREFS_SCAN);
+    apply_put_bytes(a, KEYSPACE_CLUSTER, done < rows.count ? rows.rows[done].key : SPAN(""));
+}
+
 void apply_prefs_set(struct apply *a, const Store__ArchivePrefsSet *c)
 {
     const struct span user = span_text(c->user);
@@ -45,15 +97,16 @@ void apply_prefs_set(struct apply *a, const Store__ArchivePrefsSet *c)
         apply_outcome(a, STORE__RESULT__OUTCOME__NOT_FOUND);
         return;
     }
-    /* The default needs no row, which keeps apply_prefs_rename_all() short. */
     const bool is_default = apply_has_level(a, LEVEL_PREFS_ADDRESSES) &&
                             c->prefs->default_mode == STORE__ARCHIVE_PREFS__DEFAULT__ALWAYS &&
                             c->prefs->n_always == 0 && c->prefs->n_never == 0;
+    apply_prefs_index(a, user, false);
     keyspace_text(&a->key, a->group, user);
     if (is_default)
         apply_delete(a, KEYSPACE_PREFS);
     else
         apply_put(a, KEYSPACE_PREFS, &c->prefs->base);
+    apply_prefs_index(a, user, true);
     prefs_note(a, user,
                is_default ? STORE__COUNTERS_ROW__PREFS__NONE
                           : STORE__COUNTERS_ROW__PREFS__STORED);
@@ -79,28 +132,23 @@ void apply_prefs_rename(struct apply *a, struct span user, struct span from, str
     if (!prefs)
         return;
     const bool is_always = prefs_rename_in(a, prefs->always, &prefs->n_always, from, to);
-    if (prefs_rename_in(a, prefs->never, &prefs->n_never, from, to) || is_always)
-        apply_put(a, KEYSPACE_PREFS, &prefs->base);
+    if (!prefs_rename_in(a, prefs->never, &prefs->n_never, from, to) && !is_always)
+        return;
+    apply_put(a, KEYSPACE_PREFS, &prefs->base);
+    if (!span_is_none(to) && apply_has_level(a, LEVEL_PREFS_ADDRESSES))
+        prefs_mention(a, user, to, true);
 }
 
 void apply_prefs_rename_all(struct apply *a, struct span from, struct span to)
 {
-    CLEANUP(strbuf_done) struct strbuf users = {0}; /* each ends with a zero byte */
-    int rc = 0;
+    keyspace_text(&a->key, a->group, from);
+    strbuf_add_byte(&a->key, KEYSPACE_MENTION_PREFS);
+    const struct apply_list rows = apply_list_prefix(a, KEYSPACE_MENTIONS, SIZE_MAX);
 
-    if (!apply_has_level(a, LEVEL_PREFS_ADDRESSES))
-        return;
-    struct read_cursor c =
-        read_cursor_range(a->view, KEYSPACE_PREFS, SPAN(""), SPAN_NONE, false, &rc);
-    while (read_cursor_next(&c))
-        if (c.value.size > 0 && memmem(c.value.ptr, c.value.size, from.ptr, from.size)) {
-            strbuf_add(&users, keyspace_text_at(c.key, 0));
-            strbuf_add_byte(&users, '\0');
-        }
-    read_cursor_done(&c);
-    (void)apply_checked(a, rc);
-    for (size_t at = 0; at < users.size; at += strlen(users.data + at) + 1)
-        apply_prefs_rename(a, span_text(users.data + at), from, to);
+    for (size_t i = 0; i < rows.count; i++) {
+        apply_delete_key(a, KEYSPACE_MENTIONS, rows.rows[i].key);
+        apply_prefs_rename(a, span_from(keyspace_text_at(rows.rows[i].key, 1), 1), from, to);
+    }
 }
 
 static bool prefs_names(char *const *names, size_t count, struct span with)

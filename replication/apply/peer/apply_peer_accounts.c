@@ -157,7 +157,7 @@ static void accounts_vacate(struct apply *a, struct apply_rehomed *change)
     }
     (void)apply_address_taken(a, address);
     if (holder.peer)
-        apply_address_retire(a, address);
+        apply_users_retire_address(a, address);
 }
 
 void apply_peer_accounts_vacate(struct apply *a)

@@ -25,6 +25,10 @@ static bool removal_is_held(struct apply *a, const Store__RemovalRow *row)
 /* Deletes all but the archive. */
 static void removal_discard(struct apply *a, const Store__RemovalRow *row)
 {
+    const struct span name = span_text(row->subject->name);
+
+    if (row->user && removal_table_last_holder(a, name) == row->id)
+        apply_prefs_rename_all(a, name, SPAN_NONE);
     for (Store__RemovalPart **part = removal_table_take(a, row->id, SIZE_MAX); *part; part++)
         if ((*part)->kind == READ_REMOVAL_PART(INBOX))
             (void)apply_message_release(a, (*part)->number);
@@ -58,9 +62,6 @@ static void removal_erase(struct apply *a, Store__RemovalRow *row, bool is_order
         return;
     }
     removal_discard(a, row);
-    const struct span name = span_text(row->subject->name);
-    if (row->user && !apply_has_user(a, name) && !apply_peer_of(a, name))
-        apply_prefs_rename_all(a, name, SPAN_NONE);
     for (size_t i = 0; is_ordered && i < periods.count; i++)
         apply_history_deleted(a, KEYSPACE_DELETION_REMOVED, periods.list[i].address,
                               periods.list[i].after + 1, periods.list[i].until);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "replication/apply/removal/removal_parts.h"
 
+#include "replication/apply/chat/apply_prefs.h"
 #include "replication/apply/chat/apply_room_team.h"
 #include "replication/apply/peer/apply_peer_accounts.h"
 #include "replication/apply/removal/removal_save.h"
@@ -73,6 +74,8 @@ static void part_own_row(struct apply *a, const struct part *p)
     apply_put_bytes(a,
                     p->saved->kind == READ_REMOVAL_PART(ITEM) ? KEYSPACE_ITEMS : KEYSPACE_PREFS,
                     p->value);
+    if (p->saved->kind == READ_REMOVAL_PART(PREFS))
+        apply_prefs_index(a, span_text(p->first), true);
 }
 
 static void part_inbox(struct apply *a, const struct part *p)

@@ -6,6 +6,7 @@
 #include "replication/apply/apply_grace.h"
 #include "replication/apply/apply_object.h"
 #include "replication/apply/chat/apply_occupant.h"
+#include "replication/apply/chat/apply_prefs.h"
 #include "replication/apply/chat/apply_room_team.h"
 #include "replication/apply/peer/apply_homes.h"
 #include "replication/apply/peer/apply_move.h"
@@ -80,9 +81,13 @@ static bool restore_user(struct apply *a, const Store__RemovalRow *row, char *na
     if (!restore_may_take(a, row, user) ||
         !apply_object_restore_user(a, name, saved ? &entry : NULL))
         return false;
+    const struct span former = span_text(row->subject->name);
+    const bool was_last_holder = removal_table_last_holder(a, former) == row->id;
     const struct read_address_periods periods =
         apply_address_reclaim(a, removal_table_periods(a, row), entry.uuid);
     apply_users_take_address(a, user);
+    if (was_last_holder && !span_equal(former, user))
+        apply_prefs_rename_all(a, former, user);
     apply_address_attach(a, periods, user);
     set.policy = restore_policy(a, STEAL(row->counters->policy), false);
     set.users = &name;

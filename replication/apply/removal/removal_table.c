@@ -132,6 +132,16 @@ bool removal_table_holds(struct apply *a, struct span address, uint64_t index)
     return row && apply_checked(a, read_removal_is_held(a->view, row)) == 1;
 }
 
+uint64_t removal_table_last_holder(struct apply *a, struct span address)
+{
+    const struct read_address_periods removed = apply_address_removed(a, address);
+
+    if (removed.count == 0)
+        return 0;
+    const struct read_address_period last = removed.list[removed.count - 1];
+    return removal_table_at(a, last.address, last.until);
+}
+
 bool removal_table_has_message(struct apply *a, uint64_t index)
 {
     read_removal_key(&a->key, KEYSPACE_REMOVAL_INBOX, index, NULL);

@@ -29,6 +29,9 @@ struct read_address_periods removal_table_periods(struct apply *a,
 uint64_t removal_table_at(struct apply *a, struct span address, uint64_t index);
 bool removal_table_holds(struct apply *a, struct span address, uint64_t index);
 
+/* The removal of the address's last holder. 0: there is none, or the address was reused. */
+uint64_t removal_table_last_holder(struct apply *a, struct span address);
+
 /* Whether the saved inbox of a removed user has the message. */
 bool removal_table_has_message(struct apply *a, uint64_t index);
 

@@ -88,13 +88,11 @@ static void rename_user_row(struct apply *a, struct span from, struct span to,
     apply_account_person(a, to, row->person);
 }
 
-/* Below level 5, only the preferences of contacts are found. */
+/* Of the preferences that are not in the reverse index yet, only those of contacts are found.
+ */
 static void rename_in_preferences(struct apply *a, struct span from, struct span to)
 {
-    if (apply_has_level(a, LEVEL_PREFS_ADDRESSES)) {
-        apply_prefs_rename_all(a, from, to);
-        return;
-    }
+    apply_prefs_rename_all(a, from, to);
     keyspace_text(&a->key, a->group, from);
     strbuf_add_byte(&a->key, KEYSPACE_MENTION_ROSTER);
     const struct apply_list rows = apply_list_prefix(a, KEYSPACE_MENTIONS, SIZE_MAX);
@@ -153,8 +151,10 @@ void apply_rename_account(struct apply *a, struct span from, struct span to, uin
     apply_dedupe_forget(a, from);
     rename_counters(a, from, to);
     rename_user_row(a, from, to, row);
+    apply_prefs_index(a, from, false);
     for (size_t i = 0; i < COUNT_OF(moved); i++)
         rename_rows(a, moved[i], from, to);
+    apply_prefs_index(a, to, true);
     apply_block_rename_own(a, from, to);
     apply_homes_user_renamed(a, from, to, is_home && !is_duplicate, forward_s);
     apply_contact_group_rename(a, from, to);

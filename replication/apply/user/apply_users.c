@@ -85,12 +85,20 @@ void apply_users_forget_remote(struct apply *a, struct span user)
     apply_block_rename_in_lists(a, user, SPAN_NONE);
     apply_pubsub_forget(a, user);
     apply_room_row_forget(a, user);
+    apply_prefs_rename_all(a, user, SPAN_NONE);
     const bool is_in_archives = apply_address_is_mentioned(a, user);
     if ((is_in_archives || apply_address_has_history(a, user)) &&
         !apply_address_has_messages(a, user))
         (void)apply_address_remove(a, user, false);
     else
         (void)apply_address_taken(a, user); /* no period ends */
+}
+
+void apply_users_retire_address(struct apply *a, struct span address)
+{
+    if (removal_table_last_holder(a, address))
+        apply_prefs_rename_all(a, address, SPAN_NONE);
+    apply_address_retire(a, address);
 }
 
 void apply_users_take_address(struct apply *a, struct span user)
@@ -103,7 +111,7 @@ void apply_users_take_address(struct apply *a, struct span user)
         apply_purge_finish_archive(a, user);
     if (apply_address_taken(a, user) && !is_same_account)
         apply_users_forget_remote(a, user);
-    apply_address_retire(a, user);
+    apply_users_retire_address(a, user);
 }
 
 /* An ObjectRow, if there is one, is stored by now and has the account's ID. */
@@ -429,6 +437,7 @@ static void directory_erase(struct apply *a, char *name, const Store__UserRow *f
         directory_save(a, user);
     else if (is_everywhere) /* otherwise when the grace period ends */
         apply_prefs_rename_all(a, user, SPAN_NONE);
+    apply_prefs_index(a, user, false);
     apply_move_row_account_removed(a, user);
     directory_count(a, former->n_verifiers, former->verifiers, false);
     apply_account_person(a, user, NULL);
@@ -511,6 +520,8 @@ void apply_users_remove(struct apply *a, const Store__UserRemove *c)
             apply_erasure_account(a, user, row->former[i]->account);
         if (c->keeps_history || !apply_purge_erase_removed(a, user, c->rows_max))
             apply_outcome(a, STORE__RESULT__OUTCOME__NOT_FOUND);
+        else if (!apply_peer_of(a, user))
+            apply_prefs_rename_all(a, user, SPAN_NONE);
         return;
     }
     if (apply_policy_holds(a, user) || read_move_is_sent(a->view, user)) {

@@ -36,8 +36,13 @@ void apply_users_remove_own(struct apply *a, char *user);
 /* Level 3. The same, but the archive is deleted in steps. */
 void apply_users_remove_moved(struct apply *a, char *user);
 
-/* Level 2. Removes a peer's user from contact lists, block lists and rooms here. */
+/* Level 2. Removes a peer's user from contact lists, block lists, archive preferences and rooms
+ * here. */
 void apply_users_forget_remote(struct apply *a, struct span user);
+
+/* As apply_address_retire(). If a removed user in the grace period had the address, it also
+ * removes the address from other users' archive preferences. */
+void apply_users_retire_address(struct apply *a, struct span address);
 
 /* Call before an account gets an address. What a peer's former user of that address was granted
  * does not pass to it. */

@@ -76,6 +76,7 @@ static const struct kind {
     {KEYSPACE_CLUSTER, KEYSPACE_CLUSTER_ADDRESS, BOOKKEEPING},
     {KEYSPACE_CLUSTER, KEYSPACE_CLUSTER_LAST_RENAME, NO_USER_DATA},
     {KEYSPACE_CLUSTER, KEYSPACE_CLUSTER_TOKEN_SCAN, BOOKKEEPING},
+    {KEYSPACE_CLUSTER, KEYSPACE_CLUSTER_PREFS_SCAN, BOOKKEEPING},
     {KEYSPACE_CLUSTER, KEYSPACE_CLUSTER_COMPLIANCE, NO_USER_DATA},
     {KEYSPACE_CLUSTER, KEYSPACE_CLUSTER_GRACE, NO_USER_DATA},
     {KEYSPACE_CLUSTER, KEYSPACE_CLUSTER_EXPIRY, LOCAL},
@@ -87,6 +88,7 @@ static const struct kind {
 
     {KEYSPACE_MENTIONS, KEYSPACE_MENTION_ARCHIVE, ARCHIVE},
     {KEYSPACE_MENTIONS, KEYSPACE_MENTION_BLOCK, OWN},
+    {KEYSPACE_MENTIONS, KEYSPACE_MENTION_PREFS, OWN},
     {KEYSPACE_MENTIONS, KEYSPACE_MENTION_ROSTER, OWN},
     {KEYSPACE_MENTIONS, KEYSPACE_MENTION_ROOM, RELATION},
     {KEYSPACE_MENTIONS, KEYSPACE_MENTION_PUBSUB, LOCAL},
@@ -323,8 +325,10 @@ static void assert_removed(bool keeps_history)
 
     for (size_t i = 0; i < COUNT_OF(kinds); i++) {
         const enum fate fate = kinds[i].fate;
-        /* Carol's archive preferences keep the address until the grace period ends. */
-        const size_t kept = keeps_history && kinds[i].cf == KEYSPACE_PREFS;
+        /* Carol's archive preferences and their index keep the address in the grace period. */
+        const size_t kept =
+            keeps_history && (i == kind_index(KEYSPACE_PREFS, 0) ||
+                              i == kind_index(KEYSPACE_MENTIONS, KEYSPACE_MENTION_PREFS));
         if (fate != BOOKKEEPING && fate != EXPIRING && !(keeps_history && fate == ARCHIVE))
             failures += require(i, left.of[i].all == kept, "the removal has left a row");
     }
@@ -338,16 +342,105 @@ static void an_erasure_leaves_no_row(void **state)
     assert_removed(false);
 }
 
+static void assert_listed(struct cluster *c, const char *address, size_t count)
+{
+    const struct census rows = census_of(view(c), address, false);
+
+    assert_int_equal(rows.of[kind_index(KEYSPACE_PREFS, 0)].all, count);
+    assert_int_equal(rows.of[kind_index(KEYSPACE_MENTIONS, KEYSPACE_MENTION_PREFS)].all, count);
+}
+
+static void change_removal(uint64_t id, Store__RemovalChange__Action action)
+{
+    Store__RemovalChange change = STORE__REMOVAL_CHANGE__INIT;
+
+    change.action = action;
+    change.id = id;
+    USER_ROWS_APPLY(&east.s, REMOVAL_CHANGE, removal_change, &change);
+}
+
 static void erasing_a_removed_user_clears_other_users_preferences(void **state)
 {
-    Store__RemovalChange erase = STORE__REMOVAL_CHANGE__INIT;
+    (void)state;
+    change_removal(remove_alice(true), STORE__REMOVAL_CHANGE__ACTION__ERASE);
+    assert_listed(&east, ALICE, 0);
+}
+
+static void erasing_an_address_in_the_grace_period_clears_preferences(void **state)
+{
+    (void)state;
+    (void)remove_alice(true);
+    (void)remove_alice(false);
+    assert_listed(&east, ALICE, 0);
+}
+
+static void erasing_an_address_after_the_grace_period_clears_preferences(void **state)
+{
+    (void)state;
+    change_removal(remove_alice(true), STORE__REMOVAL_CHANGE__ACTION__ERASE);
+    user_rows_never_archive(&east.s, STORE_CAROL, ALICE);
+    (void)remove_alice(false);
+    assert_listed(&east, ALICE, 0);
+}
+
+static void reusing_an_address_in_the_grace_period_clears_preferences(void **state)
+{
+    (void)state;
+    const uint64_t first = remove_alice(true);
+    add_user(&east, ALICE);
+    assert_listed(&east, ALICE, 0);
+
+    /* The first holder's erasure leaves the entries about the second. */
+    user_rows_never_archive(&east.s, STORE_CAROL, ALICE);
+    (void)remove_alice(true);
+    change_removal(first, STORE__REMOVAL_CHANGE__ACTION__ERASE);
+    assert_listed(&east, ALICE, 1);
+}
+
+static void a_peer_that_reuses_an_address_clears_preferences(void **state)
+{
+    (void)state;
+    (void)remove_alice(true);
+    add_user(&west, ALICE);
+    exchange_all();
+    assert_listed(&east, ALICE, 0);
+}
+
+static void removing_a_peers_user_clears_preferences(void **state)
+{
+    static const char dave[] = "dave@demo.example";
 
     (void)state;
-    erase.action = STORE__REMOVAL_CHANGE__ACTION__ERASE;
-    erase.id = remove_alice(true);
-    USER_ROWS_APPLY(&east.s, REMOVAL_CHANGE, removal_change, &erase);
-    assert_int_equal(census_of(view(&east), ALICE, true).of[kind_index(KEYSPACE_PREFS, 0)].all,
-                     0);
+    add_user(&west, dave);
+    exchange_all();
+    user_rows_never_archive(&east.s, STORE_CAROL, dave);
+    assert_listed(&east, dave, 1);
+    USER_ROWS_DONE(store_remove(&west.s, dave));
+    exchange_all();
+    assert_listed(&east, dave, 0);
+}
+
+static void preferences_follow_a_user_who_is_restored_under_another_address(void **state)
+{
+    Store__RemovalChange undo = STORE__REMOVAL_CHANGE__INIT;
+    Store__ObjectRow entry = STORE__OBJECT_ROW__INIT;
+
+    (void)state;
+    undo.action = STORE__REMOVAL_CHANGE__ACTION__RESTORE;
+    undo.id = remove_alice(true);
+    undo.name = entry.name = UNCONST(ALICIA);
+    undo.entry = &entry;
+    USER_ROWS_APPLY(&east.s, REMOVAL_CHANGE, removal_change, &undo);
+    assert_listed(&east, ALICE, 0);
+    assert_listed(&east, ALICIA, 2); /* her own preferences, and Carol's */
+}
+
+static void new_preferences_replace_the_index_entries(void **state)
+{
+    (void)state;
+    user_rows_never_archive(&east.s, STORE_CAROL, ALICIA "/phone");
+    assert_listed(&east, ALICE, 1); /* her own preferences */
+    assert_listed(&east, ALICIA, 1);
 }
 
 static void undoing_a_removal_brings_every_row_back(void **state)
@@ -445,6 +538,13 @@ int main(void)
         TEST(a_rename_leaves_only_history_under_the_former_address),
         TEST(an_erasure_leaves_no_row),
         TEST(erasing_a_removed_user_clears_other_users_preferences),
+        TEST(erasing_an_address_in_the_grace_period_clears_preferences),
+        TEST(erasing_an_address_after_the_grace_period_clears_preferences),
+        TEST(reusing_an_address_in_the_grace_period_clears_preferences),
+        TEST(a_peer_that_reuses_an_address_clears_preferences),
+        TEST(removing_a_peers_user_clears_preferences),
+        TEST(preferences_follow_a_user_who_is_restored_under_another_address),
+        TEST(new_preferences_replace_the_index_entries),
         TEST(undoing_a_removal_brings_every_row_back),
         TEST(a_move_takes_the_users_own_rows_to_the_peer),
         TEST(a_salvage_copies_every_row_and_can_name_each_loss),

@@ -2,6 +2,7 @@
 /* Archive preferences and archive trimming. */
 #include "tests/support/unit.h"
 
+#include "replication/apply/apply_trim.h"
 #include "replication/apply/chat/apply_archive.h"
 #include "replication/read/read_archive.h"
 #include "tests/support/store.h"
@@ -61,21 +62,68 @@ static void preferences_decide_for_their_owner_only(void **state)
     }
 }
 
-/* Alice archives nothing but her messages with Bob, who is not her contact. */
-static void archive_only_bob(struct store *s, bool is_upgraded)
+static void list_only_bob(struct store *s, const char *user)
 {
     Store__ArchivePrefs prefs = STORE__ARCHIVE_PREFS__INIT;
     Store__ArchivePrefsSet set = STORE__ARCHIVE_PREFS_SET__INIT;
 
-    store_populate(s);
     prefs.default_mode = STORE__ARCHIVE_PREFS__DEFAULT__NEVER;
     prefs.always = (char *[]){store_text(s, STORE_BOB)};
     prefs.n_always = 1;
-    set.user = store_text(s, STORE_ALICE);
+    set.user = store_text(s, user);
     set.prefs = &prefs;
     (void)store_apply(s, STORE_COMMAND(ARCHIVE_PREFS_SET, archive_prefs_set, &set));
+}
+
+/* Alice archives nothing but her messages with Bob, who is not her contact. */
+static void archive_only_bob(struct store *s, bool is_upgraded)
+{
+    store_populate(s);
     if (is_upgraded)
         (void)store_upgrade(s);
+    list_only_bob(s, STORE_ALICE);
+}
+
+/* A rename that found Alice's row without the index would have read all users' preferences. */
+static void a_rename_reads_only_indexed_preferences_and_those_of_contacts(void **state)
+{
+    static const char robert[] = "robert@demo.example";
+    struct store s;
+
+    (void)state;
+    archive_only_bob(&s, false);
+    list_only_bob(&s, STORE_CAROL);
+    (void)store_subscribe(&s, STORE_CAROL, STORE_BOB, 1);
+    (void)store_upgrade(&s);
+    assert_int_equal(store_rename(&s, STORE_BOB, robert).outcome, DONE);
+    (void)store_message(&s, (struct store_message){.from = robert, .to = STORE_ALICE});
+    (void)store_message(&s, (struct store_message){.from = robert, .to = STORE_CAROL});
+    assert_int_equal(kept(&s, STORE_ALICE), 0);
+    assert_int_equal(kept(&s, STORE_CAROL), 1);
+    store_close(&s);
+}
+
+static void preferences_from_before_level_5_are_indexed_in_steps(void **state)
+{
+    enum { USERS = 100, STEP = 64 };
+    struct store s;
+    char user[64];
+
+    (void)state;
+    store_populate(&s);
+    const size_t before = store_count_keys(&s, STORE_BOB);
+    for (int i = 0; i < USERS; i++) {
+        (void)snprintf(user, sizeof(user), "u%d@demo.example", i);
+        (void)store_user(&s, user);
+        list_only_bob(&s, user);
+    }
+    assert_int_equal(store_count_keys(&s, STORE_BOB), before);
+    for (size_t steps = 1; steps <= 3; steps++) {
+        for (int i = 0; i < APPLY_TRIM_EVERY; i++)
+            (void)store_upgrade(&s);
+        assert_int_equal(store_count_keys(&s, STORE_BOB), before + MIN(steps * STEP, USERS));
+    }
+    store_close(&s);
 }
 
 static void preferences_follow_a_renamed_user(void **state)
@@ -219,6 +267,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(preferences_decide_for_their_owner_only),
+        cmocka_unit_test(a_rename_reads_only_indexed_preferences_and_those_of_contacts),
+        cmocka_unit_test(preferences_from_before_level_5_are_indexed_in_steps),
         cmocka_unit_test(preferences_follow_a_renamed_user),
         cmocka_unit_test(preferences_forget_a_removed_user_from_level_5_on),
         cmocka_unit_test(default_preferences_replace_the_stored_ones),
