@@ -235,11 +235,11 @@ def a_random_day():
     seed, rounds = (random.randrange(1 << 32), LONG_ROUNDS) if cases.is_long else SHORT_WALK
     seed = int(os.environ.get("PRESENCED_SEED", seed))
     print(f"# seed {seed}")
+    if cases.is_long:  # a session keeps the window that it was told
+        s.n2.ctl("setting", "set", "xmpp.resume_window", "30s")
     with page_of() as page:
         walk = web_walk.Walk(s.cluster, s.n2, page, seed)
-        if cases.is_long:
-            s.n2.ctl("setting", "set", "xmpp.resume_window", "30s")
-            walk.expiries = 1
+        walk.expiries = int(cases.is_long)
         walk.run(int(os.environ.get("PRESENCED_COUNT", rounds)))
         errors = walk.tabs[1].page.close()
         expect(not errors, "the second tab logged", errors)
