@@ -419,7 +419,8 @@ class Walk:
         tab, message = self.own_message()
         text = f"edited {next(self.numbers)}"
         chat.edit(tab.page, message.text, text)
-        self.stored(self.phone, lambda one: one.findtext(CLIENT + "body") == text)
+        # An edited reply begins with its quotation.
+        self.stored(self.phone, lambda one: one.findtext(CLIENT + "body", "").endswith(text))
         message.text, message.is_edited = text, True
 
     def retract(self):
