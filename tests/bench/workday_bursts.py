@@ -121,6 +121,7 @@ class Crowd:
         one operation, and include the bystanders' share."""
         figures: Figures = {}
         victim = self.cluster.followers()[FAILOVERS.index(name)] if name in FAILOVERS else None
+        self.ask("settle")
         is_ours = self.cluster.kind == "presenced"
         counted = [node for node in self.cluster.living() if node != victim] if is_ours else []
         before = counters(counted)

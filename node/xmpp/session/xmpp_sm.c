@@ -123,13 +123,15 @@ static void flow_ask_due(struct wheel_timer *timer, void *arg)
 /* The session's random ID spreads the late requests of a large room's occupants. */
 static void flow_ask_later(struct xmpp_session *f)
 {
-    if (wheel_is_set(&f->flow.ask) && (f->flow.is_ask_soon || !session_needs_ack(f->session)))
+    const bool is_soon =
+        session_needs_ack(f->session) || session_unacked(f->session) >= XMPP_SM_ASK_COUNT;
+    if (wheel_is_set(&f->flow.ask) && (f->flow.is_ask_soon || !is_soon))
         return;
     const uint64_t spread = (uint8_t)session_info_id(f->session).ptr[0];
     const uint64_t late_ms =
         SESSION_ACK_DELAY_MS - XMPP_SM_ASK_MS - XMPP_SM_JITTER_MS * spread / UINT8_MAX;
-    f->flow.is_ask_soon = session_needs_ack(f->session);
-    flow_set(f, &f->flow.ask, f->flow.is_ask_soon ? XMPP_SM_ASK_MS : late_ms);
+    f->flow.is_ask_soon = is_soon;
+    flow_set(f, &f->flow.ask, is_soon ? XMPP_SM_ASK_MS : late_ms);
 }
 
 void xmpp_sm_wrote(struct xmpp_session *f)

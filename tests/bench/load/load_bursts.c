@@ -304,6 +304,13 @@ static int bursts_pace(struct load_world *w, uint32_t interval_ms)
     return rc;
 }
 
+/* So that the server's late requests do not fall into the next burst. */
+static void bursts_acknowledge(struct load_world *w, struct load_client *c)
+{
+    (void)w;
+    load_client_acknowledge(c);
+}
+
 /* A line is the name and a number. With `each`, one in so many clients acts. */
 static const struct bursts_kind {
     const char *name;
@@ -314,7 +321,7 @@ static const struct bursts_kind {
     {"resume", bursts_resume, NULL},      {"relogin", bursts_log_in_anew, NULL},
     {"mixed", bursts_mix, NULL},          {"status", NULL, bursts_change_status},
     {"room", NULL, bursts_write_to_room}, {"logout", NULL, bursts_leave},
-    {"paced", bursts_pace, NULL},         {"settle", NULL, NULL},
+    {"paced", bursts_pace, NULL},         {"settle", NULL, bursts_acknowledge},
 };
 
 static int bursts_measure(struct load_world *w, const struct bursts_kind *kind, uint32_t number)

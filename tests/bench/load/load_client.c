@@ -41,7 +41,7 @@ static bool client_is_stanza(struct span name)
     return span_is(name, "message") || span_is(name, "presence") || span_is(name, "iq");
 }
 
-static void client_acknowledge(struct load_client *c)
+void load_client_acknowledge(struct load_client *c)
 {
     strbuf_printf(load_client_out(c), "<a xmlns='urn:xmpp:sm:3' h='%u'/>", c->received);
 }
@@ -72,7 +72,7 @@ static void client_found(struct load_line *line, int kind, struct span bytes)
     if (client_is_stanza(name)) {
         c->received += c->is_counting;
     } else if (span_is(name, "r")) {
-        client_acknowledge(c);
+        load_client_acknowledge(c);
         return;
     } else if (c->is_managed && span_is(name, "a")) {
         client_acked(c, bytes);
@@ -157,7 +157,8 @@ void load_client_start(struct load_client *client)
 void load_client_leave(struct load_client *client)
 {
     if (client->is_counting)
-        client_acknowledge(client); /* or the server would keep what came for the next time */
+        load_client_acknowledge(
+            client); /* or the server would keep what came for the next time */
     strbuf_add_text(load_client_out(client), "</stream:stream>");
     client->stage = LOAD_CLIENT_LEAVING;
     free(client->resume_id);

@@ -100,6 +100,9 @@ void load_client_send(struct load_client *client, const char *format, ...)
 /* Requests the roster and sends initial presence, as a client does after its login. */
 void load_client_open_stream(struct load_client *client);
 
+/* Sends <a/>. */
+void load_client_acknowledge(struct load_client *client);
+
 /* Sends <r/> when stanzas have waited for one a second; called now and then. */
 void load_client_ask(struct load_client *client);
 

@@ -222,6 +222,21 @@ static void the_request_after_presence_is_late(void **state)
     xmppclient_wants(&a, "<connection-timeout ");
 }
 
+/* Otherwise the node would keep the rest of a burst in memory for half a minute. */
+static void the_request_after_much_presence_is_not_late(void **state)
+{
+    (void)state;
+    receive_presence(true);
+    for (unsigned i = 0; i < 2 * XMPP_SM_ASK_COUNT; i++) {
+        xmppclient_send(&b, "<presence to='" ALICE "/x'/>");
+        xmppclient_wants(&a, "<presence ");
+    }
+    xmppclient_forget(&a);
+    xmppclient_send(&a, "<a " SM " h='33'/>");
+    pass(XMPP_SM_ASK_MS);
+    xmppclient_wants(&a, ASK);
+}
+
 /* An older node's takeover would not repeat enough presence. */
 static void the_request_is_not_late_during_an_upgrade(void **state)
 {
@@ -343,6 +358,7 @@ int main(void)
         ROW(an_ack_is_requested_after_a_second),
         ROW(an_ack_is_requested_after_many_stanzas),
         ROW(the_request_after_presence_is_late),
+        ROW(the_request_after_much_presence_is_not_late),
         ROW(the_request_is_not_late_during_an_upgrade),
         ROW(a_message_does_not_wait_for_the_late_request),
         ROW(an_ack_is_requested_when_the_window_reopens),
