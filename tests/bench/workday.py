@@ -40,7 +40,8 @@ BYSTANDERS = WALLS = 100
 WALL_FACTORS = {"current": 1.03, "walled": 1.15}
 BURST_FIELDS = ("seconds", "each", "cpu_ms", "p50_ms", "p99_ms", "max_ms", "peak_mb", "faults")
 BURST_COMPARED = ("_seconds", "_cpu_ms", "_p50_ms", "_p99_ms", "_mb")
-LOGIN_FACTOR, LOGIN_ALLOCATIONS = 0.85, 5500
+LOGIN_FACTOR = 0.85
+LOGIN_ALLOCATIONS = 11300  # about 5,500 of presenced's own, and the libraries' with them
 PACE_MS, PACED_FACTOR, PACED_WRITES, ROOM_WRITES = 1400, 0.6, 1.15, 1.1
 ROOM_MESSAGES = 64  # at one a second, so that the late acknowledgement requests are included
 SETTLED_S = 35  # until the requests after a morning have been answered
