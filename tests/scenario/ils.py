@@ -280,7 +280,8 @@ def a_user_with_two_home_clusters_is_reported():
         )
 
     wanted = [
-        "the mail address or directory URI twice@mail.example is at home in both hub1 and spoke1",
+        "the mail address, directory URI or UPN twice@mail.example is at home in both hub1 and "
+        "spoke1",
         "the user twice is at home in both spoke1 and spoke2",
     ]
     for node in (s.spoke1, s.hub2):
