@@ -394,7 +394,7 @@ def a_peers_room_is_listed_and_counted_without_a_join():
         expect(inbox.entries(grace) == [])
     room = private_room(alice, grace)
     event(grace, inbox.ROOMS, room)
-    say(alice, room, mention := f"{grace.jid.partition('@')[0]}, please read this")
+    say(alice, room, mention := f"@{grace.jid.partition('@')[0]}, please read this")
     first = hear(alice, room, mention)[0].find("{urn:xmpp:sid:0}stanza-id").get("id")
     for number in range(69):
         say(alice, room, f"line {number}")
