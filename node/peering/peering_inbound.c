@@ -76,7 +76,7 @@ struct peering_inbound {
     size_t proposals;
     uint64_t proposed, last_index; /* last proposed position; log index of the last answer */
     uint64_t snapshot, heard_ms;
-    uint64_t frame_ms; /* since when the oldest frame has been the oldest */
+    uint64_t frame_ms; /* when the oldest unacknowledged frame became the next in turn */
     struct scheduler_task task;
     int64_t behind_us; /* how far the peer's clock is behind ours */
     uint32_t busy[INBOUND_SLOTS], deferred[INBOUND_SLOTS];

@@ -196,7 +196,7 @@ def make_call(clients: Sequence[str], pair: Sequence[Party], number: int) -> Non
 
 
 def make_calls(*clients: str) -> None:
-    """Dino miscounts the uses of its camera after a call, so it starts anew for each."""
+    """Dino starts anew for each call, because 0.4 miscounted the uses of its camera after one."""
     rows = range(len(CALLS))
     for together in [[one] for one in rows] if "dino" in clients else [list(rows)]:
         with pair_of(*clients) as pair:

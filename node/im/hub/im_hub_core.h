@@ -12,7 +12,8 @@
 #include "node/im/hub/hub_link.h"
 #include "node/im/hub/im_hub.h"
 
-enum { IM_HUB_CALLS_MAX = 20000 }; /* of messages, and of publications; more get ERR_FULL */
+/* Unanswered requests; further ones get ERR_FULL. Publications are counted separately. */
+enum { IM_HUB_CALLS_MAX = 20000 };
 
 struct im_hub {
     struct im *im;
@@ -20,7 +21,7 @@ struct im_hub {
     struct hub_link **links; /* by worker index */
     LIST_HEAD(, hub_link_call) calls;
     size_t call_count;
-    size_t publish_count; /* those of them that wait for the scheduler (hub_publish.h) */
+    size_t publish_count; /* the part of call_count that is hub_publish.c's */
     struct record_peers peers;
     struct record_table *tables[RECORD_TABLE_KINDS];
     struct im_hub_observer observer;

@@ -206,7 +206,7 @@ void session_expect_push(struct session *s);
 /* Stanzas written and not acknowledged. */
 size_t session_unacked(const struct session *s);
 
-/* Whether the client must be asked at once to acknowledge them. Statuses, events and room
+/* Whether the client must be asked promptly to acknowledge them. Statuses, events and room
  * messages with mirrored marks hold nothing in the store, and a takeover repeats those that may
  * be lost. So the request for them can wait for up to SESSION_ACK_DELAY_MS. */
 enum { SESSION_ACK_DELAY_MS = 30000 };
