@@ -66,6 +66,7 @@ struct user {
     bool is_overridden;     /* and also to those with DND */
     uint64_t occupied_ms;   /* loop time of the last change of that */
     uint64_t changed_index; /* log index of the last roster or block list change seen here */
+    uint32_t roster_rows;   /* the current entry's ROSTER rows that are still to be pushed */
     uint64_t probed_ms;     /* when a session here last probed the contacts */
 };
 

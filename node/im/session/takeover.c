@@ -157,6 +157,8 @@ struct takeover_walk {
     bool is_behind;            /* also send inbox rows after `position` */
     bool is_last; /* only private messages after `position` that no room has sent */
     struct room_catchup absence; /* missed room messages, merged in log order */
+    struct strbuf held_contact;  /* of the roster push that takeover_push() holds */
+    uint64_t held_index;         /* of that push, or 0 */
 };
 
 /* Queues an inbox row that was never delivered: a message up to the position, or a bounce. */
@@ -290,10 +292,23 @@ static bool takeover_is_open(const struct session *s, const Store__FeedRow *row)
     return item->is_pending_in;
 }
 
+/* Sends the held roster push, and holds this one. Only the last push of an entry has a
+ * version (roster_version.h). */
+static void takeover_push(struct takeover_walk *walk, uint64_t index, struct span contact)
+{
+    if (walk->held_index)
+        session_output_roster(walk->session, strbuf_span(&walk->held_contact),
+                              walk->held_index == index ? 0 : walk->held_index);
+    walk->held_index = index;
+    strbuf_done(&walk->held_contact);
+    if (index)
+        strbuf_add(&walk->held_contact, contact);
+}
+
 static bool takeover_change(uint64_t index, const Store__FeedRow *row,
                             const Store__MessageRow *message, void *arg)
 {
-    const struct takeover_walk *walk = arg;
+    struct takeover_walk *walk = arg;
     struct session *s = walk->session;
     (void)message;
     if (index > walk->limit)
@@ -307,7 +322,7 @@ static bool takeover_change(uint64_t index, const Store__FeedRow *row,
         return true;
     const bool is_missed = index > s->live.pushes.confirmed;
     if (row->kind == STORE__FEED_ROW__KIND__ROSTER && s->live.wants_roster && is_missed)
-        session_output_roster(s, span_text(row->contact), index);
+        takeover_push(walk, index, span_text(row->contact));
     else if (row->kind == STORE__FEED_ROW__KIND__BLOCK && is_missed)
         session_output_block_change(s, row);
     else if (row->kind == STORE__FEED_ROW__KIND__SUBSCRIPTION && s->live.is_available &&
@@ -355,6 +370,7 @@ static void takeover_changes(struct session *s, uint64_t bind_index, uint64_t si
     const uint64_t from = start <= after ? after : MAX(start, s->live.pushes.confirmed);
     if (read_feed(im_view(w->im), from, takeover_change, &walk) < 0)
         log_error("im: changes of a roster cannot be read", LOG_SPAN("user", s->live.bare));
+    takeover_push(&walk, 0, SPAN_NONE);
 }
 
 /* ---- Catch-up --------------------------------------------------------------------------- */

@@ -237,9 +237,7 @@ static void session_output_render_roster(struct session *s,
     const struct span contact = span_text(item->contact);
     READ_OWNED Store__RosterRow *row = NULL;
     read_roster_item(im_view(s->worker->im), user_name(s->user), contact, &row);
-    const uint64_t version =
-        row && item->version && row->index > item->version ? row->index : item->version;
-    s->frontend->render_roster_item(s->arg, contact, row, version, wire);
+    s->frontend->render_roster_item(s->arg, contact, row, item->version, wire);
 }
 
 static void session_output_render_blocks(struct session *s,

@@ -27,6 +27,7 @@
 #include "node/im/room/room_catchup.h"
 #include "node/im/session/session_teardown.h"
 #include "node/im/stream/session_output.h"
+#include "node/im/sync/roster_version.h"
 #include "node/im/sync/session_mirror.h"
 #include "replication/apply/user/apply_item.h"
 #include "replication/commit_interest.h"
@@ -112,10 +113,11 @@ static void feed_roster(struct user *u, uint64_t index, const Store__FeedRow *ro
 {
     const struct span contact = span_text(row->contact);
     const bool could_see = !u->sessions || user_contact(u, contact).is_to;
+    const uint64_t version = roster_version_of_row(u, index);
     user_refresh_contact(u, contact);
     for (struct session *s = u->sessions; s; s = s->next)
         if (s->live.wants_roster)
-            session_output_roster(s, contact, group_backlog_row_version(u->worker, index));
+            session_output_roster(s, contact, version);
     if (!could_see && user_contact(u, contact).is_to)
         for (struct session *s = u->sessions; s; s = s->next)
             pep_notify_subscribed(s, contact);

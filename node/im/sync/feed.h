@@ -23,7 +23,9 @@ struct feed {
     struct wakeup *wakeup;
     struct message turn;
     bool is_turn_asked, is_following, wants_all;
-    uint64_t position; /* rows up to this index are processed */
+    uint64_t position;      /* rows up to this index are processed */
+    uint64_t counted_index; /* the last entry that roster_version.h has counted */
+    bool has_bulk_row;      /* that entry also has a NAMES or CONTACT_GROUP row */
 };
 
 int feed_open(struct feed *f, struct im_worker *w);

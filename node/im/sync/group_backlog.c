@@ -98,14 +98,6 @@ uint64_t group_backlog_version(const struct session *s, uint64_t index)
     return hashmap_find(&s->worker->groups.viewers, session_info_id(s)) ? 0 : index;
 }
 
-uint64_t group_backlog_row_version(struct im_worker *w, uint64_t index)
-{
-    uint64_t names_index = 0;
-    const int rc = read_roster_names_index(im_view(w->im), &names_index);
-
-    return rc < 0 || names_index == index ? 0 : index;
-}
-
 static void backlog_free_queues(struct hashmap *queues)
 {
     void *value = NULL;

@@ -84,9 +84,6 @@ void group_backlog_withdraw(struct im_worker *w, struct span user, struct span v
  * pushes, it is one that no complete roster has, so that a client that reconnects meanwhile
  * gets the whole roster. */
 uint64_t group_backlog_version(const struct session *s, uint64_t index);
-/* The version for the push of a ROSTER row. If the row's entry has a NAMES row, which comes
- * last, it is one that no complete roster has. */
-uint64_t group_backlog_row_version(struct im_worker *w, uint64_t index);
 
 /* Frees the first task of a queue in one of the two maps, and the queue with its last task. */
 void group_backlog_pop(struct hashmap *queues, struct span key);

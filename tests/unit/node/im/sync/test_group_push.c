@@ -14,6 +14,7 @@ enum { QUEUE_FULL = 1000 }; /* unconfirmed stanzas at which a session gets no mo
 
 static struct frontend front;
 static uint64_t pushed_version; /* roster version of the last push to any client */
+static unsigned versioned_pushes;
 
 /* Renders a roster push. Of the pushes for a group change, only the last has a roster
  * version. */
@@ -21,6 +22,7 @@ static void render_push(void *arg, struct span contact, const Store__RosterRow *
                         uint64_t version, struct strbuf *out)
 {
     pushed_version = version;
+    versioned_pushes += version != 0;
     imclient_render_roster(arg, contact, row, 1, out);
 }
 
@@ -327,6 +329,45 @@ static void many_names_are_pushed_with_the_version_last(void **state)
     assert_int_equal(pushed_version, roster_version(w, BOB));
 }
 
+static void few_names_are_pushed_with_the_version_last(void **state)
+{
+    struct test *t = *state;
+    struct imworld *w = &t->c.nodes[N2];
+    struct named_users n;
+    list_contacts(w);
+    await_pushes(w);
+    log_in(t, &t->b, N2, "bob");
+    versioned_pushes = 0;
+    Store__ObjectChange *change = named_users_change(&n, IMWORLD_DOMAIN, 4);
+    imworld_commit(w, STORE_COMMAND(OBJECT_CHANGE, object_change, change));
+    imclient_await(&t->b, "R c1@" IMWORLD_DOMAIN " none");
+    imclient_await(&t->b, "R c3@" IMWORLD_DOMAIN " none");
+    assert_int_equal(versioned_pushes, 1);
+    assert_int_equal(pushed_version, roster_version(w, BOB));
+}
+
+static void takeover_sends_few_names_with_the_version_last(void **state)
+{
+    struct test *t = *state;
+    struct imworld *next = &t->c.nodes[N3];
+    struct named_users n;
+    list_contacts(&t->c.nodes[N2]);
+    await_pushes(&t->c.nodes[N2]);
+    log_in(t, &t->b, N2, "bob");
+    await_pushes(&t->c.nodes[N2]);
+    const uint64_t h = session_sent(t->b.session);
+    imcluster_kill(&t->c, N2);
+    Store__ObjectChange *change = named_users_change(&n, IMWORLD_DOMAIN, 4);
+    imworld_commit(next, STORE_COMMAND(OBJECT_CHANGE, object_change, change));
+    versioned_pushes = 0;
+    resume(&t->b2, next, &t->b, h);
+    imclient_await(&t->b2, "R c1@" IMWORLD_DOMAIN " none");
+    imclient_await(&t->b2, "R c3@" IMWORLD_DOMAIN " none");
+    await_pushes(next);
+    assert_int_equal(versioned_pushes, 1);
+    assert_int_equal(pushed_version, roster_version(next, BOB));
+}
+
 /* The push of Carol overtakes the names, so it must not have the roster's version. */
 static void no_version_is_current_while_names_wait(void **state)
 {
@@ -480,6 +521,8 @@ int main(void)
         GROUP_TEST(watchers_follow_the_options),
         GROUP_TEST(adding_a_group_pushes_only_changed_items),
         GROUP_TEST(many_names_are_pushed_with_the_version_last),
+        GROUP_TEST(few_names_are_pushed_with_the_version_last),
+        GROUP_TEST(takeover_sends_few_names_with_the_version_last),
         GROUP_TEST(no_version_is_current_while_names_wait),
         GROUP_TEST(a_push_before_the_names_of_its_entry_has_no_version),
         GROUP_TEST(takeover_sends_names_that_waited),
