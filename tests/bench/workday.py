@@ -46,6 +46,7 @@ PACE_MS, PACED_FACTOR, PACED_WRITES, ROOM_WRITES = 1400, 0.6, 1.15, 1.1
 ROOM_MESSAGES = 64  # at one a second, so that the late acknowledgement requests are included
 SETTLED_S = 35  # until the requests after a morning have been answered
 FULL_NODES, FULL_RATE, FULL_SECONDS = 6, 20, 300
+ROOMS_MAX = 30000  # 75,000 clients have over 20,000 rooms
 PEAK_FACTOR = 1.5
 EJABBERD_MODULES = """  mod_caps: {}
   mod_pubsub:
@@ -73,6 +74,8 @@ def started(
 
     def prepare(cluster: Any) -> None:
         if has_rooms:
+            if side != "ejabberd":
+                cluster.nodes[0].ctl("setting", "set", "rooms.count_max", ROOMS_MAX)
             workday_bursts.prepare(cluster, users - group, group)
 
     with tempfile.TemporaryDirectory(prefix="presenced-workday-", dir="/var/tmp") as folder:
