@@ -24,9 +24,22 @@
 struct remote_shown {
     uint64_t stamp_us, shown_ms;
     uint64_t snapshot; /* 0: directed presence, which no snapshot repeats */
+    bool is_leaving;   /* its withdrawal waits; newer presence cancels it */
 };
 
+/* Work that waits for the scheduler. */
+struct remote_list {
+    struct strbuf texts; /* NUL-terminated */
+    size_t offset;
+};
+
+enum { REMOTE_COST_PROBE = 25 }; /* microseconds, with its routing and its answer */
+
 struct remote_peer {
+    struct im_worker *worker;
+    struct scheduler_task task;
+    struct remote_list leaving; /* keys of `shown` */
+    struct remote_list probing; /* users whose contacts are to be probed */
     uint64_t id;
     struct hashmap shown; /* key: user, NUL, remote full JID; value: struct remote_shown */
     uint64_t heard_ms;
@@ -44,6 +57,8 @@ struct remote_peer_frame {
     uint8_t bytes[];
 };
 
+static void remote_peer_catch_up(struct scheduler_task *task);
+
 static struct remote_peer *remote_peer_of(struct im_worker *w, uint64_t id)
 {
     const struct span key = span_of(&id, sizeof(id));
@@ -51,6 +66,8 @@ static struct remote_peer *remote_peer_of(struct im_worker *w, uint64_t id)
 
     if (!peer) {
         peer = mem_zeroed(1, sizeof(*peer));
+        peer->worker = w;
+        peer->task.run = remote_peer_catch_up;
         peer->id = id;
         peer->heard_ms = im_worker_now_ms(w);
         (void)hashmap_set(&w->peers, key, peer);
@@ -101,6 +118,7 @@ static bool remote_peer_note(struct remote_peer *peer, struct user *u, const str
         shown = mem_zeroed(1, sizeof(*shown));
         (void)hashmap_set(&peer->shown, strbuf_span(&key), shown);
     }
+    shown->is_leaving = false;
     shown->stamp_us = p->stamp_us;
     shown->shown_ms = u ? im_worker_now_ms(u->worker) : 0;
     shown->snapshot =
@@ -203,27 +221,89 @@ static bool remote_peer_is_withdrawn(struct im_worker *w, const struct remote_pe
     return u && u->sessions && !user_contact(u, im_bare(span_from(key, user.size + 1))).is_to;
 }
 
+/* Returns the next NUL-terminated text of a list, and advances. */
+static struct span remote_list_next(struct remote_list *list)
+{
+    const struct span text = span_text(list->texts.data + list->offset);
+    list->offset += text.size + 1;
+    return text;
+}
+
+static void remote_list_done(struct remote_list *list)
+{
+    strbuf_done(&list->texts);
+    list->offset = 0;
+}
+
+static void remote_peer_withdraw_next(struct remote_peer *peer)
+{
+    const struct span user = remote_list_next(&peer->leaving);
+    const struct span from = remote_list_next(&peer->leaving);
+    const struct span key = span_of(user.ptr, user.size + 1 + from.size);
+    const struct remote_shown *shown = hashmap_find(&peer->shown, key);
+
+    if (!shown || !shown->is_leaving)
+        return;
+    free(hashmap_remove(&peer->shown, key));
+    struct presence *p = presence_new(
+        &(struct presence){.kind = PRESENCE_UNAVAILABLE, .from = from, .to = user});
+    availability_received(peer->worker, p->to, p, true);
+    presence_unref(p);
+}
+
+struct remote_peer_probes {
+    struct user *user;
+    uint64_t peer;
+};
+
+static void remote_peer_probe(struct span contact, struct user_contact c, void *arg)
+{
+    const struct remote_peer_probes *probes = arg;
+    if (c.is_to && im_peer_of(probes->user->worker->im, contact) == probes->peer)
+        actor_msg_ask_presence(probes->user, contact);
+}
+
+/* Sends the withdrawals, and then the probes, at the pace of the scheduler. */
+static void remote_peer_catch_up(struct scheduler_task *task)
+{
+    struct remote_peer *peer = CONTAINER_OF(task, struct remote_peer, task);
+    struct im_worker *w = peer->worker;
+
+    while (!w->is_closing && peer->leaving.offset < peer->leaving.texts.size) {
+        if (!scheduler_admits(w, task, SCHEDULER_SERVER, SCHEDULER_COST_RECIPIENT))
+            return;
+        remote_peer_withdraw_next(peer);
+    }
+    remote_list_done(&peer->leaving);
+    while (!w->is_closing && peer->probing.offset < peer->probing.texts.size) {
+        struct remote_list rest = peer->probing;
+        struct remote_peer_probes probes = {user_find(w, remote_list_next(&rest)), peer->id};
+        const size_t count =
+            probes.user && probes.user->sessions ? user_contact_count(probes.user) : 0;
+        if (!scheduler_admits(w, task, SCHEDULER_SERVER, (count + 1) * REMOTE_COST_PROBE))
+            return;
+        peer->probing.offset = rest.offset;
+        if (count)
+            user_each_contact(probes.user, remote_peer_probe, &probes);
+    }
+    remote_list_done(&peer->probing);
+}
+
 static void remote_peer_withdraw(struct im_worker *w, struct remote_peer *peer,
                                  enum remote_withdrawal which)
 {
-    struct hashmap all = peer->shown;
     struct span key;
     void *value = NULL;
 
-    peer->shown = (struct hashmap){0};
-    for (size_t position = 0; hashmap_next(&all, &position, &key, &value);) {
-        const struct span user = span_first(key, span_index(key, '\0'));
-        if (!remote_peer_is_withdrawn(w, peer, key, value, which)) {
-            (void)hashmap_set(&peer->shown, key, value);
+    for (size_t position = 0; hashmap_next(&peer->shown, &position, &key, &value);) {
+        struct remote_shown *shown = value;
+        if (shown->is_leaving || !remote_peer_is_withdrawn(w, peer, key, shown, which))
             continue;
-        }
-        struct presence *p = presence_new(&(struct presence){
-            .kind = PRESENCE_UNAVAILABLE, .from = span_from(key, user.size + 1), .to = user});
-        availability_received(w, p->to, p, true);
-        presence_unref(p);
-        free(value);
+        shown->is_leaving = true;
+        strbuf_add(&peer->leaving.texts, key);
+        strbuf_add_byte(&peer->leaving.texts, '\0');
     }
-    hashmap_done(&all);
+    remote_peer_catch_up(&peer->task);
 }
 
 void remote_peer_each_shown(struct im_worker *w, uint64_t peer, struct span user,
@@ -255,30 +335,19 @@ void remote_peer_forget_shown(struct im_worker *w, remote_peer_shown_fn is_meant
     }
 }
 
-struct remote_peer_probes {
-    struct user *user;
-    uint64_t peer;
-};
-
-static void remote_peer_probe(struct span contact, struct user_contact c, void *arg)
-{
-    const struct remote_peer_probes *probes = arg;
-    if (c.is_to && im_peer_of(probes->user->worker->im, contact) == probes->peer)
-        actor_msg_ask_presence(probes->user, contact);
-}
-
 /* Probes all contacts at the peer. The peer has not noticed the outage, so it sends no
  * snapshot. */
-static void remote_peer_probe_all(struct im_worker *w, uint64_t peer)
+static void remote_peer_probe_all(struct im_worker *w, struct remote_peer *peer)
 {
-    void *value = NULL;
+    struct span name;
 
-    for (size_t position = 0; hashmap_next(&w->users, &position, NULL, &value);) {
-        struct remote_peer_probes probes = {value, peer};
-        if (probes.user->sessions)
-            user_each_contact(probes.user, remote_peer_probe, &probes);
+    remote_list_done(&peer->probing);
+    for (size_t position = 0; hashmap_next(&w->users, &position, &name, NULL);) {
+        strbuf_add(&peer->probing.texts, name);
+        strbuf_add_byte(&peer->probing.texts, '\0');
     }
-    hub_contact_probe_peer(w, peer);
+    remote_peer_catch_up(&peer->task);
+    hub_contact_probe_peer(w, peer->id);
 }
 
 void remote_peer_watch(struct im_worker *w, uint64_t outage_ms)
@@ -348,8 +417,10 @@ static void remote_peer_take(struct im_worker *w, uint64_t id, const Peering__Fr
 {
     struct remote_peer *peer = remote_peer_of(w, id);
 
-    if (peer->is_silent && peer->snapshot == frame->snapshot)
-        remote_peer_probe_all(w, id);
+    if (peer->snapshot != frame->snapshot)
+        remote_list_done(&peer->probing); /* the snapshot has all the answers */
+    else if (peer->is_silent)
+        remote_peer_probe_all(w, peer);
     if (peer->is_silent || peer->snapshot != frame->snapshot)
         temporary_presence_peer_changed(w, id, false);
     peer->is_silent = false;
@@ -481,6 +552,9 @@ void remote_peer_done(struct im_worker *w)
         struct remote_peer *peer = value;
         for (size_t at = 0; hashmap_next(&peer->shown, &at, NULL, &shown);)
             free(shown);
+        scheduler_cancel(w, &peer->task);
+        remote_list_done(&peer->leaving);
+        remote_list_done(&peer->probing);
         hashmap_done(&peer->shown);
         free(peer);
     }

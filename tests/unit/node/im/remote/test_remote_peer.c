@@ -188,6 +188,49 @@ static void a_silent_peer_is_probed_when_it_returns(void **state)
     imclient_expect(&peer, ALICE "/x " ZOE " probe");
 }
 
+/* Bulk work then waits for a probe. */
+static void fill_the_window(void)
+{
+    struct im_worker *w = t->a.session->worker;
+    (void)scheduler_is_free(w, SCHEDULER_SERVER); /* brings the window's clock up to date */
+    w->scheduler.window.begun = UINT32_MAX;
+}
+
+static void newer_presence_cancels_a_waiting_withdrawal(void **state)
+{
+    (void)state;
+    SEND(.from = ZOE "/a");
+    SEND(.from = ZOE "/b");
+    imclient_expect(&t->a, "P " ZOE "/a available 0");
+    imclient_expect(&t->a, "P " ZOE "/b available 0");
+    SEND(.from = ZOE "/a"); /* it is taken in the next turn */
+    fill_the_window();
+    watch(0);
+    assert_int_equal(t->a.session->worker->scheduler.waiting_count, 1);
+    imclient_expect(&t->a, "P " ZOE "/b unavailable");
+    imclient_expect(&peer, ALICE "/x " ZOE " probe");
+    SEND(.from = ZOE "/c");
+    imclient_expect(&t->a, "P " ZOE "/c available 0");
+}
+
+static void a_new_snapshot_cancels_waiting_probes(void **state)
+{
+    (void)state;
+    struct im_worker *w = t->a.session->worker;
+    SEND(.from = ZOE "/a");
+    imclient_expect(&t->a, "P " ZOE "/a available 0");
+    watch(0);
+    imclient_expect(&t->a, "P " ZOE "/a unavailable");
+    fill_the_window();
+    send_frame(NULL);
+    snapshot++;
+    SEND(.from = ZOE "/a");
+    imclient_expect(&t->a, "P " ZOE "/a available 0");
+    IMWORLD_UNTIL(peer.w, w->scheduler.waiting_count == 0);
+    SEND(.from = ZOE "/a", PROBE);
+    imclient_expect(&peer, ALICE "/x " ZOE "/a available");
+}
+
 /* The upper half of a snapshot's number names the peer's node that sends. */
 static void silence_counts_from_the_last_frame_of_another_sender(void **state)
 {
@@ -435,6 +478,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         CASE(a_snapshot_withdraws_what_it_does_not_repeat),
         CASE(a_silent_peer_is_probed_when_it_returns),
+        CASE(newer_presence_cancels_a_waiting_withdrawal),
+        CASE(a_new_snapshot_cancels_waiting_probes),
         CASE(silence_counts_from_the_last_frame_of_another_sender),
         CASE(blocking_or_unsubscribing_withdraws_a_contact),
         CASE(a_session_watches_the_peers_user),
