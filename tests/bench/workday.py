@@ -410,14 +410,14 @@ def sources(options: argparse.Namespace, results: dict[str, Figures]) -> list[Ch
             runs["room"] = workday_sources.federated_room(crowd)
             runs["pbx"] = workday_sources.pbx(crowd, GROUP)
         with started(side, GROUP, GROUP, options) as cluster:
-            runs["peer"] = workday_sources.peer_link(cluster, options.peer_users, GROUP)
+            runs |= workday_sources.peer_link(cluster, options.peer_users, GROUP)
         for field in ("seconds", "cpu_s", "p50_ms", "p99_ms", "max_ms", "faults"):
             results[side] |= {f"source_{name}_{field}": one[field] for name, one in runs.items()}
     if not (current := results.get("current")):
         return []
     return [faults(current)] + [
         (f"{field} against the status burst", current[field] / current["source_status_p99_ms"], 2)
-        for field in (f"source_{name}_p99_ms" for name in ("room", "pbx", "peer"))
+        for field in (f"source_{name}_p99_ms" for name in ("room", "pbx", "outage", "peer"))
     ]
 
 

@@ -103,8 +103,8 @@ def add_accounts(node: Any, numbers: list[int], group: int) -> None:
         node.ctl("user", "import", file, "--format", "xep0227")
 
 
-def peer_link(cluster: Any, remote_users: int, group: int) -> Figures:
-    """The link to a peer returns. The cluster has only the bystanders' group so far."""
+def peer_link(cluster: Any, remote_users: int, group: int) -> dict[str, Figures]:
+    """The link to a peer fails and returns. The cluster has only the bystanders' group so far."""
     local_share, groups = group - PEER_SHARE, -(-remote_users // PEER_SHARE)
     numbers, node = range(group, (groups + 1) * group), cluster.nodes[0]
     homes = "".join(str(n % 3) for n in range(local_share)) + "3" * PEER_SHARE
@@ -121,11 +121,10 @@ def peer_link(cluster: Any, remote_users: int, group: int) -> Figures:
         with contextlib.closing(Crowd(cluster, len(numbers), group, rooms=0, **load)) as crowd:
             crowd.ask("prepare")
             crowd.ask("login 0")
-            count, before = groups * local_share * PEER_SHARE, presence_count(cluster)
-            other.process.send_signal(signal.SIGSTOP)
-            await_deliveries(cluster, before + count)  # the peer's users appear offline
+            count = groups * local_share * PEER_SHARE
+            lost = measure(cluster, 0, lambda: other.process.send_signal(signal.SIGSTOP), count)
             if peers_of(node)[other.name]["state"] == "up":
                 raise machine.Failed("the link is still up")
             figures = measure(cluster, 0, lambda: other.process.send_signal(signal.SIGCONT), count)
             figures["faults"] += crowd.ask("settle")["wrong"]
-            return figures
+            return {"outage": lost, "peer": figures}
