@@ -118,12 +118,15 @@ static bool remote_peer_note(struct remote_peer *peer, struct user *u, const str
         shown = mem_zeroed(1, sizeof(*shown));
         (void)hashmap_set(&peer->shown, strbuf_span(&key), shown);
     }
+    /* Only one session or hub gets the answer to its probe, so the others still lack it. */
+    const bool is_answer = !span_is_none(im_resource(p->to));
+    const bool has_others = (u ? u->session_count : 0) + is_watched > 1;
+    shown->stamp_us = is_answer && has_others && !is_known ? 0 : p->stamp_us;
     shown->is_leaving = false;
-    shown->stamp_us = p->stamp_us;
     shown->shown_ms = u ? im_worker_now_ms(u->worker) : 0;
     shown->snapshot =
         is_watched || user_contact(u, im_bare(p->from)).is_to ? peer->snapshot : 0;
-    return !is_known || !span_is_none(im_resource(p->to));
+    return !is_known || is_answer;
 }
 
 bool remote_peer_is_api_probe(const Peering__Presence *presence)

@@ -64,7 +64,7 @@ struct outbound_queue_item {
     const char *bounce; /* if set, packet is rendered as an error with this reason */
     struct presence *presence;
     char *contact;    /* roster push; rendered from the store when written */
-    uint64_t version; /* minimum roster version */
+    uint64_t version; /* roster version */
     uint8_t *change;  /* a block list push: packed Store__FeedRow */
     size_t change_size;
     char *wire; /* rendered bytes, or NULL */

@@ -25,7 +25,7 @@ struct feed {
     bool is_turn_asked, is_following, wants_all;
     uint64_t position;      /* rows up to this index are processed */
     uint64_t counted_index; /* the last entry that roster_version.h has counted */
-    bool has_bulk_row;      /* that entry also has a NAMES or CONTACT_GROUP row */
+    bool has_bulk_row;      /* a NAMES or CONTACT_GROUP row follows its ROSTER rows */
 };
 
 int feed_open(struct feed *f, struct im_worker *w);

@@ -142,9 +142,11 @@ static void roster_removed(struct session *s, struct span ticket, int rc,
         strbuf_printf(&text, "%s%s", i ? ", " : ": ", supplied.groups[i]);
     xmpp_iq_refuse_with(s, request,
                         stanza_error_node(&arena, STANZA_ERROR_NOT_ALLOWED, text.data));
+    /* The pushes of a change that the feed has not read are still to come. */
     if (read_user(view, session_user(s), &row) == 1 &&
         read_roster_version(view, session_user(s), row, &version) == 0)
-        session_output_roster(s, contact, version);
+        session_output_roster(s, contact,
+                              version <= session_worker(s)->feed.position ? version : 0);
 }
 
 static void roster_set(struct xmpp_iq *iq, const struct xml_node *payload)

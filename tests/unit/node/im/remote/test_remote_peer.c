@@ -231,6 +231,18 @@ static void a_new_snapshot_cancels_waiting_probes(void **state)
     imclient_expect(&peer, ALICE "/x " ZOE "/a available");
 }
 
+static void an_answer_to_one_session_hides_no_snapshot_from_another(void **state)
+{
+    (void)state;
+    imcluster_sign_in(&t->c, &t->a2, N1, "alice", "other");
+    SEND(.from = ZOE "/a", .to = ALICE "/other");
+    imclient_await(&t->a2, "P " ZOE "/a available 0");
+    assert_int_equal(imclient_times(&t->a, "P " ZOE "/a available 0"), 0);
+    snapshot++;
+    SEND(.from = ZOE "/a");
+    imclient_await(&t->a, "P " ZOE "/a available 0");
+}
+
 /* The upper half of a snapshot's number names the peer's node that sends. */
 static void silence_counts_from_the_last_frame_of_another_sender(void **state)
 {
@@ -480,6 +492,7 @@ int main(void)
         CASE(a_silent_peer_is_probed_when_it_returns),
         CASE(newer_presence_cancels_a_waiting_withdrawal),
         CASE(a_new_snapshot_cancels_waiting_probes),
+        CASE(an_answer_to_one_session_hides_no_snapshot_from_another),
         CASE(silence_counts_from_the_last_frame_of_another_sender),
         CASE(blocking_or_unsubscribing_withdraws_a_contact),
         CASE(a_session_watches_the_peers_user),
