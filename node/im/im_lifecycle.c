@@ -90,6 +90,7 @@ static void im_worker_closed(struct message *m, void *owner)
     progress_done(&w->progress);
     final_count_done(&w->final_counts);
     recent_changes_done(&w->recent);
+    recent_changes_done(&w->recent_remote);
     hashmap_done(&w->rooms);
     remote_presence_done(w);
     remote_peer_done(w);

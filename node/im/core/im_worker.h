@@ -97,6 +97,7 @@ struct im_worker {
     size_t uncommitted_count; /* its clients' messages on their way to the log */
     struct metric *gauges[IM_GAUGE_COUNT];
     struct recent_changes recent;
+    struct recent_changes recent_remote; /* only departures: remote_presence_note_left() */
     struct push_trigger unreached;
     struct hashmap rooms; /* JID to struct occupancy_room, for rooms with local occupants */
     struct room_catchup_log absences;

@@ -10,6 +10,7 @@
 struct recent_changes_departure {
     struct recent_changes_departure *newer;  /* next departure of any user */
     struct recent_changes_departure *former; /* previous one of the same user */
+    struct recent_changes_departure *later;  /* next one of the same user */
     uint64_t ms;
     size_t size;
     char address[];
@@ -25,16 +26,10 @@ static struct span recent_changes_address(const struct recent_changes_departure 
 static void recent_changes_forget_oldest(struct recent_changes *r)
 {
     struct recent_changes_departure *d = r->oldest;
-    const struct span bare = im_bare(recent_changes_address(d));
-    struct recent_changes_departure *at = hashmap_find(&r->departures, bare);
-    if (at == d) {
-        hashmap_remove(&r->departures, bare);
-    } else {
-        while (at && at->former != d)
-            at = at->former;
-        if (at)
-            at->former = NULL;
-    }
+    if (d->later)
+        d->later->former = NULL;
+    else
+        hashmap_remove(&r->departures, im_bare(recent_changes_address(d)));
     r->oldest = d->newer;
     if (!r->oldest)
         r->newest = NULL;
@@ -49,6 +44,8 @@ void recent_changes_left(struct recent_changes *r, struct span address, uint64_t
     d->size = address.size;
     memcpy(d->address, address.ptr, address.size);
     d->former = hashmap_set(&r->departures, im_bare(address), d);
+    if (d->former)
+        d->former->later = d;
     if (r->newest)
         r->newest->newer = d;
     else

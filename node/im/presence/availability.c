@@ -463,6 +463,8 @@ void availability_received(struct im_worker *w, struct span user, struct presenc
     const struct span bare = im_bare(p->from);
     if (is_directed)
         hub_contact_received(w, user, p);
+    if (u && is_directed)
+        remote_presence_note_left(u, p);
     if (u && u->sessions && !(p->reason && p->body.size == 0) &&
         wall_presence_stops_inbound(u, p))
         return;

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/event/loop.h"
+#include "base/util/cleanup.h"
 #include "base/util/container_of.h"
 #include "base/util/mem.h"
 #include "node/im/core/im_worker.h"
@@ -93,6 +94,35 @@ static void remote_presence_part(struct user *u, struct span domain)
         presence_unref(p);
     }
     hashmap_done(&seen);
+}
+
+/* ---- Takeover --------------------------------------------------------------------------- */
+
+/* The remote address is recorded as if it were a resource of the user. */
+void remote_presence_note_left(struct user *u, const struct presence *p)
+{
+    struct im_worker *w = u->worker;
+    if (p->kind != PRESENCE_UNAVAILABLE || w->is_alone || !u->live_sessions ||
+        !span_is_none(im_resource(p->to)) || im_is_local(w->im, im_bare(p->from)))
+        return;
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+    strbuf_printf(&key, "%s/%.*s", u->name, SPAN_ARG(p->from));
+    recent_changes_left(&w->recent_remote, strbuf_span(&key), im_worker_now_ms(w));
+}
+
+static void remote_presence_repeat(struct span key, void *arg)
+{
+    struct session *s = arg;
+    struct presence *p = presence_new(&(struct presence){
+        .kind = PRESENCE_UNAVAILABLE, .from = im_resource(key), .to = session_info_address(s)});
+    availability_received(s->worker, s->live.bare, p, false);
+    presence_unref(p);
+}
+
+void remote_presence_repeat_left(struct session *s, uint64_t since_ms)
+{
+    recent_changes_each_left(&s->worker->recent_remote, s->live.bare, since_ms,
+                             remote_presence_repeat, s);
 }
 
 /* ---- Reachability ----------------------------------------------------------------------- */

@@ -18,6 +18,7 @@ struct im;
 struct im_worker;
 struct packet;
 struct presence;
+struct session;
 struct user;
 
 /* per user; no unavailable presence is generated for the excess */
@@ -44,6 +45,13 @@ void remote_presence_notify(struct im *im, struct span domain, uint64_t node, bo
 void remote_presence_seen(struct user *u, const struct presence *p);
 /* The same for the stored presence of an occupant of a component's room. */
 void remote_presence_seen_occupant(struct user *u, const struct packet *p);
+
+/* Records unavailable presence of a remote resource for the user's bare JID, also on nodes that
+ * only mirror the user's sessions. Ignores other presence. */
+void remote_presence_note_left(struct user *u, const struct presence *p);
+/* Repeats that presence for a session that was taken over, because a probe's answer names only
+ * available resources. Call it before the probes, whose answers restore those that are back. */
+void remote_presence_repeat_left(struct session *s, uint64_t since_ms);
 
 /* Resends the user's pending subscribe request to the contact. */
 void remote_presence_ask_again(struct im_worker *w, struct span user, struct span contact);

@@ -14,6 +14,7 @@
 #include "node/im/message/delivery.h"
 #include "node/im/presence/availability.h"
 #include "node/im/presence/pep_notify.h"
+#include "node/im/remote/remote_presence.h"
 #include "node/im/room/room_catchup.h"
 #include "node/im/room/room_status.h"
 #include "node/im/session/session_teardown.h"
@@ -385,7 +386,9 @@ void takeover_catch_up(struct session *s, const Store__SessionRow *row,
     room_catchup_changes(s, changes_after);
     room_status_refresh(s, SPAN_NONE);
     const bool has_new_walls = wall_presence_take_over(s, since_ms);
-    if (s->live.is_available)
+    if (s->live.is_available) {
+        remote_presence_repeat_left(s, since_ms);
         availability_ask_since(s, has_new_walls ? 0 : since_ms);
+    }
     pep_notify_take_over(s, row->bind_index, since_ms);
 }

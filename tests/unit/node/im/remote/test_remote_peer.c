@@ -243,6 +243,27 @@ static void an_answer_to_one_session_hides_no_snapshot_from_another(void **state
     imclient_await(&t->a, "P " ZOE "/a available 0");
 }
 
+/* Bob's node fails, and two resources go offline before he resumes. He may see only one. */
+static void a_takeover_repeats_who_has_gone_offline(void **state)
+{
+    (void)state;
+    imworld_befriend(peer.w, BOB, ZOE);
+    imcluster_sign_in(&t->c, &t->b, N2, "bob", "y");
+    SEND(.from = ZOE "/a", .to = BOB);
+    imclient_await(&t->b, "P " ZOE "/a available 0");
+    const uint64_t h = session_sent(t->b.session);
+    imcluster_kill(&t->c, N2);
+    SEND(.from = ZOE "/a", .to = BOB, UNAVAILABLE);
+    SEND(.from = ZOE "/hidden", UNAVAILABLE);
+    imclient_await(&t->a, "P " ZOE "/hidden unavailable");
+    imclient_resume(&t->b2, peer.w, &t->b, (uint32_t)h);
+    assert_int_equal(t->b2.resumed, SESSION_RESUMED);
+    imclient_await(&t->b2, "P " ZOE "/a unavailable");
+    SEND(.from = ZOE "/b", .to = BOB);
+    imclient_await(&t->b2, "P " ZOE "/b available 0");
+    assert_int_equal(imclient_times(&t->b2, "P " ZOE "/hidden unavailable"), 0);
+}
+
 /* The upper half of a snapshot's number names the peer's node that sends. */
 static void silence_counts_from_the_last_frame_of_another_sender(void **state)
 {
@@ -493,6 +514,7 @@ int main(void)
         CASE(newer_presence_cancels_a_waiting_withdrawal),
         CASE(a_new_snapshot_cancels_waiting_probes),
         CASE(an_answer_to_one_session_hides_no_snapshot_from_another),
+        CASE(a_takeover_repeats_who_has_gone_offline),
         CASE(silence_counts_from_the_last_frame_of_another_sender),
         CASE(blocking_or_unsubscribing_withdraws_a_contact),
         CASE(a_session_watches_the_peers_user),
