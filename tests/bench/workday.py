@@ -302,16 +302,14 @@ def crowded(
         yield crowd
 
 
-def paced_once(crowd: Any, seconds: int) -> Figures:
-    """The idle cluster is measured for a quarter of the time."""
+def paced_once(crowd: Any, idle_pids: list[int]) -> Figures:
+    """An idle cluster costs more than the statuses, and that cost drifts with the machine. So an
+    idle twin is measured during the same time."""
     pids = crowd.cluster.pids()
     time.sleep(SETTLED_S)
-    begun_s = workday_bursts.cpu_seconds(pids)
-    time.sleep(seconds / 4)
-    idle_s = workday_bursts.cpu_seconds(pids) - begun_s
-    begun_s, begun = workday_bursts.cpu_seconds(pids), time.monotonic()
+    begun_s, idle_begun_s = map(workday_bursts.cpu_seconds, (pids, idle_pids))
     one = crowd.ask(f"paced {PACE_MS}")
-    idle_s *= (time.monotonic() - begun) / (seconds / 4)
+    idle_s = workday_bursts.cpu_seconds(idle_pids) - idle_begun_s
     beyond_s = workday_bursts.cpu_seconds(pids) - begun_s - idle_s
     return {
         "paced_cpu_ms": 1000 * beyond_s / one["operations"],
@@ -327,9 +325,14 @@ def paced_once(crowd: Any, seconds: int) -> Figures:
 def paced(options: argparse.Namespace, results: dict[str, Figures]) -> list[Check]:
     """One of 303 clients changes its status every 1.4 s. The latency is that of each delivery."""
     for side in options.sides:
-        with crowded(side, 3 * GROUP, options, seconds=options.seconds) as crowd:
-            crowd.ask("login 0")
-            results[side] |= paced_once(crowd, options.seconds)
+        with contextlib.ExitStack() as stack:
+            crowd, *twins = (
+                stack.enter_context(crowded(side, 3 * GROUP, options, seconds=options.seconds))
+                for _ in range(1 if side == "ejabberd" else 2)  # its idle cost is negligible
+            )
+            for one in (crowd, *twins):
+                one.ask("login 0")
+            results[side] |= paced_once(crowd, [pid for t in twins for pid in t.cluster.pids()])
     if not (current := results.get("current")):
         return []
     checks = [faults(current), ("writes for each recipient", current["paced_writes"], PACED_WRITES)]
