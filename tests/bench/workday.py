@@ -243,22 +243,28 @@ def push(options: argparse.Namespace, results: dict[str, Figures]) -> list[Check
 
 
 def memory(options: argparse.Namespace, results: dict[str, Figures]) -> list[Check]:
-    """All clients are on the first node, whose growth includes its caches."""
-    users = options.clients // GROUP * GROUP
+    """All clients are on the first node, whose growth includes its caches. It is measured after
+    the last login, and again when the clients have acknowledged their stanzas."""
     for side in (side for side in options.sides if side != "ejabberd"):
-        with started(side, users, GROUP, options) as cluster:
-            pid, other = (node.process.pid for node in cluster.nodes[:2])
-            other_kb = machine.pss_kb([other])
-            figures = run(
-                cluster, "workday", users=users, group=GROUP, homes=0, watch=pid, then="drop"
-            )
-            results[side]["client_kb"] = (
-                figures["pss_after_kb"] - figures["pss_before_kb"]
-            ) / users
-            results[side]["client_elsewhere_kb"] = (machine.pss_kb([other]) - other_kb) / users
-    if "current" not in results:
+        with crowded(side, options.clients, options, homes=0) as crowd:
+            pids = crowd.cluster.pids()[:2]
+            before = [machine.pss_kb([pid]) for pid in pids]
+            crowd.ask("login 0")
+            results[side]["morning_node_mb"] = machine.pss_kb(pids[:1]) / 1000
+            time.sleep(SETTLED_S + options.settle)
+            after = [machine.pss_kb([pid]) for pid in pids]
+            results[side] |= {
+                "empty_node_mb": before[0] / 1000,
+                "node_mb": after[0] / 1000,
+                "client_kb": (after[0] - before[0]) / crowd.users,
+                "client_elsewhere_kb": (after[1] - before[1]) / crowd.users,
+            }
+    if not (current := results.get("current")):
         return []
-    return [(f"KB a client, with {users}", results["current"]["client_kb"], CLIENT_KB)]
+    return [("KB for a client", current["client_kb"], CLIENT_KB)] + [
+        (f"{field} against the release", current[field] / results["baseline"][field], CPU_FACTOR)
+        for field in (("morning_node_mb", "node_mb") if "baseline" in results else ())
+    ]
 
 
 def bare(options: argparse.Namespace, results: dict[str, Figures]) -> list[Check]:
