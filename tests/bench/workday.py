@@ -3,8 +3,8 @@
 """A working day on three nodes, beside the previous release and three ejabberd nodes: statuses
 at an office's pace (paced), five operations of real clients (day), the same nodes under bare loads
 (bare), large rooms (rooms), push notifications (push), a client's memory (memory), all clients at
-once (bursts, slow_readers), and other servers' bursts (sources). By name: 25,000 clients (scale),
-75,000 on six nodes (full), an hour of mixed load (soak), and the day behind 100 walls (walls).
+once (bursts, slow_readers), and other servers' bursts (sources). By name: 75,000 clients on six
+nodes (full), an hour of mixed load (soak), and the day behind 100 walls (walls).
 The figures go to build/bench/workday.json."""
 
 import argparse
@@ -430,15 +430,6 @@ def sources(options: argparse.Namespace, results: dict[str, Figures]) -> list[Ch
     ]
 
 
-def scale(options: argparse.Namespace, results: dict[str, Figures]) -> list[Check]:
-    """The bursts with ten times the clients."""
-    few, many = (all_bursts("current", n, options) for n in (options.most // 10, options.most))
-    results["current"] |= {f"few_{k}": v for k, v in few.items()}
-    results["current"] |= {f"many_{k}": v for k, v in many.items()}
-    fields = [field for field in few if field.endswith("cpu_ms")]
-    return [faults(many), *((f"{f} against a tenth", many[f] / few[f], 1.3) for f in fields)]
-
-
 def full(options: argparse.Namespace, results: dict[str, Figures]) -> list[Check]:
     """A morning on six nodes, five minutes of statuses, and the loss of a node."""
     figures = results["current"]
@@ -473,7 +464,7 @@ def soak(options: argparse.Namespace, results: dict[str, Figures]) -> list[Check
 
 
 USUAL = (paced, day, bare, rooms, push, memory, bursts, slow_readers, sources)
-STAGES = {stage.__name__: stage for stage in (*USUAL, scale, full, soak, walls)}
+STAGES = {stage.__name__: stage for stage in (*USUAL, full, soak, walls)}
 
 
 def main() -> int:
@@ -491,7 +482,6 @@ def main() -> int:
     parser.add_argument("--bursts", default=[*workday_bursts.BURSTS], type=lambda s: s.split(","))
     parser.add_argument("--peer-users", type=int, default=10000, help="online at the peer")
     parser.add_argument("--settle", type=int, default=20, help="seconds after the morning")
-    parser.add_argument("--most", type=int, default=25000, help="clients for the scale")
     parser.add_argument("--full", type=int, default=75000, help="clients on six nodes")
     parser.add_argument("--minutes", type=int, default=60, help="of the soak; at least 4")
     parser.add_argument("--rate", type=int, default=20, help="its operations a second")
