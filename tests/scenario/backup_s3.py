@@ -232,19 +232,24 @@ def a_doubtful_listing_deletes_nothing():
 def the_servers_own_throttle_delays_a_backup():
     """SeaweedFS allows one write at a time, and another client has begun one."""
     breaker = "s3.circuitBreaker -global -type Count -actions Write -apply -values"
-    with relayed("throttled") as relay, socket.socket() as rival:
+    with relayed("throttled") as relay, contextlib.ExitStack() as rivals:
+
+        def begin_write(request):
+            """The server may refuse this write, if the deletion overtakes it."""
+            rival = rivals.enter_context(
+                socket.create_connection((s3().address, seaweedfs.HTTP_PORT)))
+            head = f"{request.requestline}\r\n{request.headers}".replace("\r", "")
+            rival.sendall(head.replace("\n", "\r\n").encode())  # and no body
+            return relay.deletion.forward()[0] in (429, 503)
 
         def answer(request):
             if request.command == "DELETE" and not relay.deletion:
                 relay.deletion = copy.copy(request)  # a write that can be repeated
             if request.command == "PUT" and relay.deletion and not relay.is_held:
                 relay.is_held = True
-                rival.connect((s3().address, seaweedfs.HTTP_PORT))
-                head = f"{request.requestline}\r\n{request.headers}".replace("\r", "")
-                rival.sendall(head.replace("\n", "\r\n").encode())  # and no body
-                wait_for("a refusal", lambda: relay.deletion.forward()[0] in (429, 503), 30)
+                wait_for("a refusal", lambda: begin_write(request), 30)
             if sum(status in (429, 503) for status in relay.statuses) >= 3:
-                rival.close()
+                rivals.close()
             return request.forward()
 
         relay.is_held, relay.deletion, relay.answer = False, None, answer
