@@ -270,10 +270,17 @@ def back_channel_logout_ends_one_login_or_all():
     issued = [user.log_in() for user in (laptop, User("bob"), phone, User("carol"))]
     wires = [tokens.token_login(site.central, one["access_token"]) for one in issued]
 
-    def expect_ended(*ended):
+    def logouts():
+        return site.issuer.log.read_text().count("logged out")
+
+    def expect_ended(end, *ended):
+        before = logouts()
+        end()
+        wait_for("Keycloak's logout request", lambda: logouts() > before, 60)
         sync()
         for number in ended:
-            expect(stream_error(wires[number]) == "not-authorized", number)
+            error = stream_error(wires[number])
+            expect(error == "not-authorized", number, error, site.central.tail(20))
         for number, one in enumerate(issued):
             is_valid = number > max(ended)
             seen = [works(one), tokens.refresh(site.issuer, one["refresh_token"]).ok]
@@ -285,14 +292,11 @@ def back_channel_logout_ends_one_login_or_all():
         page = user.session.get(f"{realm.issuer}/protocol/openid-connect/logout", timeout=120)
         keycloak.submit(user.session, page)
 
-    log_out(laptop)
-    expect_ended(0, 1)  # by default, the logout token has no sid
+    expect_ended(lambda: log_out(laptop), 0, 1)  # by default, the logout token has no sid
     realm.admin("PUT", f"/clients/{client}",
                 json={"attributes": {"backchannel.logout.session.required": "true"}})
-    log_out(phone)
-    expect_ended(2)
-    realm.admin("POST", f"/users/{carol}/logout")
-    expect_ended(3)
+    expect_ended(lambda: log_out(phone), 2)
+    expect_ended(lambda: realm.admin("POST", f"/users/{carol}/logout"), 3)
     expect(works(laptop.log_in()) and laptop.forms == ["password"], laptop.forms)
 
 
