@@ -527,12 +527,15 @@ void occupancy_row(struct im_worker *w, uint64_t index, const Store__FeedRow *ro
             occupancy_notify_outsider(s, row);
         return;
     }
+    struct occupancy_room *room = occupancy_find_room(w, span_text(row->user));
     if (row->kind == STORE__FEED_ROW__KIND__ROOM_OCCUPANT) {
+        /* No feed row reports that an owner has accepted the default configuration. */
+        if (room && room->row && room->row->is_locked)
+            occupancy_configured(w, room);
         if (row->room && row->room->occupant)
             occupancy_occupant(w, index, row);
         return;
     }
-    struct occupancy_room *room = occupancy_find_room(w, span_text(row->user));
     if (!room)
         return;
     if (row->kind == STORE__FEED_ROW__KIND__ROOM_DESTROYED) {

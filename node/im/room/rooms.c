@@ -199,7 +199,7 @@ const Store__RoomRow *rooms_row(const struct im_worker *w, struct span room,
 {
     const struct occupancy_room *here = occupancy_find_room(w, room);
     *ret_own = NULL;
-    if (here && here->row)
+    if (here && here->row && !here->row->is_locked) /* see occupancy_row() */
         return here->row;
     (void)read_room(im_view(w->im), room, ret_own);
     return *ret_own;
