@@ -172,7 +172,7 @@ def uds_home(at, person):
 
 def admin_sessions(at, person):
     done = at.node.ctl("session", "list", person.user_id, may_fail=True)
-    return outcome(done.stderr or done.stdout, f"{person.address} .* online", "^$")
+    return outcome(done.stderr or done.stdout, f"{person.address} .* online", "nothing was found")
 
 
 # ---- A colleague's questions
