@@ -2,8 +2,10 @@
 #include "proto/rpc/object/kinds_push.h"
 
 static const struct object_field push_settings_fields[] = {
-    {"enabled", "Whether devices can register and are notified.", .fallback = "false"},
-    {"include_sender", "Whether a notification names the sender.", .fallback = "false"},
+    {"enabled", "Whether devices can register and are notified.", .fallback = "false",
+     .section = "Notifications"},
+    {"include_sender", "Whether a notification names the sender.", .fallback = "false",
+     .section = "Content"},
     {"include_text", "Whether it has the first 500 bytes of the message.", .fallback = "false"},
     {"alert_text", "What it shows in place of the message.", .flags = OBJECT_REQUIRED,
      .fallback = "New message"},
@@ -11,7 +13,7 @@ static const struct object_field push_settings_fields[] = {
     {"missed_call_text", "What it shows when the caller has given up.",
      .fallback = "Missed call"},
     {"rooms", "Which messages of rooms are notified.", .choices = "all|mentions|none",
-     .fallback = "all"},
+     .fallback = "all", .section = "Restrictions"},
     {"services", "The only domains of XEP-0357 push services; by default any.",
      .format = OBJECT_FORMAT_DOMAIN, .count_max = 64, .option = "service"},
 };
