@@ -310,6 +310,7 @@ def protobuf_reads_every_answer():
             "{" in path
             or not name.endswith((".List", ".GetStatus"))
             or "roster" in path
+            or "devicePasswords" in path  # like a roster, they are one user's
             or ("Probe" in name)
         ):
             continue

@@ -7,6 +7,7 @@ It builds HEAD's packages.
 import contextlib
 import functools
 import http.server
+import json
 import os
 import pathlib
 import platform
@@ -204,7 +205,8 @@ def upgrades_the_previous_release_under_load():
 
             trial = given | {"presenced_defer_upgrade": True}
             site.play(trial)
-            expect(first.status()["isUpgradeDeferred"])
+            status = json.loads(first.run("presencectl cluster status -o json"))
+            expect(status.get("isUpgradeDeferred"), status)
             site.play(trial | {"presenced_package_file": str(old),
                                "presenced_allow_downgrade": True})
             expect({one.status()["version"] for one in site.hosts} == {version})
