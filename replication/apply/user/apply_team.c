@@ -272,7 +272,9 @@ static void team_change_members(struct apply *a, const Store__TeamChange *c,
 {
     if (!team_can_change(a, c))
         return;
-    if (!apply_team(a, c->team)) /* team.created precedes team.joined */
+    /* team.created precedes team.joined. The state's hash covers this write, which releases
+     * without events do not make. */
+    if (apply_has_level(a, LEVEL_NAMED_EVENTS) && !apply_team(a, c->team))
         apply_team_put(a, c->team, row);
     for (size_t i = 0; i < c->n_joining; i++) {
         team_join(a, c->team, span_text(c->joining[i]), row);
