@@ -472,9 +472,17 @@ class Cluster:
 
     def wait_well(self, limit_s=START_LIMIT_S):
         """Until every living node says that all is well, and knows all that was done before."""
-        wait_ready("cluster that is well",
-                   lambda: all(n.ctl("cluster", "status", "--consistent", may_fail=True).returncode
-                               == 0 for n in self.living()), limit_s)
+        last = None
+
+        def is_well(node):
+            nonlocal last
+            last = node.ctl("cluster", "status", "--consistent", may_fail=True)
+            return last.returncode == 0
+
+        try:
+            wait_ready("cluster that is well", lambda: all(map(is_well, self.living())), limit_s)
+        except TimedOut as error:
+            raise TimedOut(f"{error}\n{last.stdout}{last.stderr}") from None
 
     def close(self):
         close_all(self.nodes)
