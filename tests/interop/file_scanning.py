@@ -166,7 +166,10 @@ def a_scanner_that_closes_early_or_answers_nonsense_is_down():
 
     def answer_once(listener, answer):
         with listener.accept()[0] as line:
-            line.recv(4096)
+            request = line.recv(4096)
+            # Bytes that come back before the node has sent them count as a replaced file.
+            while answer and b"text\r\n0\r\n" not in request and (more := line.recv(4096)):
+                request += more
             line.sendall(answer)
 
     with socket.create_server((free_address(), 1344)) as listener:
