@@ -47,7 +47,7 @@ const struct object_kind kinds_sso_provider = {
 
 static const struct object_field sso_fields[] = {
     {"provider", "The identity provider of OAuth logins; empty turns single sign-on off.",
-     .refers = KINDS_SSO_PROVIDER},
+     .refers = KINDS_SSO_PROVIDER, .section = "Provider"},
     {"console", "Whether administrators also log in to the console at the provider.",
      .fallback = "false"},
     {"recovery_login", "Whether an admin with a local password can still use it there.",
