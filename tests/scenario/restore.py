@@ -291,7 +291,7 @@ def restore_deployment_twice(release):
                 report = restore(n1, backup)
                 expect(report["state"] == "provisional", report)
                 kinds = {kind["kind"] for kind in report["credentials"]}
-                expect(len(kinds) == 13, kinds)
+                expect(len(kinds) == 16, kinds)
                 expect(n1.ctl("sso", "metadata").stdout == site.saml_metadata, "SAML metadata")
                 expect(can_sign_in(n1, "erin", PASSWORD.format("erin")), "an LDAP password")
                 site.grants.check_access(n1)
