@@ -15,7 +15,8 @@ services:
         BASE: ${PRESENCED_BASE:-docker.io/library/debian:13-slim}
         PACKAGES: trial
     entrypoint: [presenced-trial]
-    command: [host, "${PRESENCED_HOST:-}"]
+    # podman-compose 1.0 cannot read an empty default. This one appears in the error message.
+    command: [host, "${PRESENCED_HOST:-PRESENCED_HOST}"]
     read_only: true
     tmpfs: [/tmp]
     cap_drop: [ALL]
