@@ -13,7 +13,7 @@ from clusterwork import REFUSED, USAGE, says
 from jobs import document
 from people import bare
 from provisioning import findings
-from released import PREVIOUS, RELEASE_0_4_0, released_build
+from released import PREVIOUS, RELEASE_0_4_0, RELEASE_0_5_0, released_build
 from server import Cluster
 from wire import signed_in
 
@@ -77,6 +77,34 @@ def on_a_single_node():
 @case
 def on_three_nodes_and_a_new_one():
     try_go_back_and_finish(3)
+
+
+@case
+def a_trial_of_0_5_0_is_upgraded_to_the_same_state():
+    """At level 3, release 0.5.0 creates a team with other writes than 0.4.0."""
+    def restart(node, build, extra=""):
+        node.stop()
+        node.build = build
+        node.write_config(extra)
+        node.start()
+        cluster.wait_well()
+
+    with contextlib.closing(Cluster(0, has_old_defaults=True)) as cluster:
+        nodes = [cluster.fresh() for _ in range(3)]
+        first, new = nodes[0], nodes[0].build
+        for node in nodes:
+            node.build = released_build(RELEASE_0_4_0)
+        first.start().add_users("alice")
+        for node in nodes[1:]:
+            node.join(first)
+        for node in nodes:
+            restart(node, released_build(RELEASE_0_5_0), DEFER)
+        for node in nodes:
+            restart(node, new)
+            node.ctl("team", "join", f"after {node.name}", "alice")
+        wait_for("reports of the same entry", lambda: len(
+            {row["appliedIndex"] for node in nodes for row in node.status()["nodes"]}) == 1)
+        cluster.wait_well()  # the nodes have compared their states' hashes
 
 
 def begin_trial(cluster, release):

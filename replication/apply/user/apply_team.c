@@ -15,6 +15,7 @@
 #include "replication/apply/user/apply_policy.h"
 #include "replication/raft/level.h"
 #include "replication/read/read_contact_group.h"
+#include "replication/read/read_node.h"
 
 enum { TEAM_USERS_MAX = 1000 }; /* users per change, which takes a few milliseconds */
 
@@ -267,14 +268,28 @@ static void team_remove(struct apply *a, const char *team, Store__TeamRow *row)
     team_end_step(a, team, row, users.count);
 }
 
+/* Whether a new team's row is also written before its members, so that team.created precedes
+ * team.joined. The state's hash covers that write. Release 0.5.0 makes it at every level, and
+ * earlier releases never do. */
+static bool team_is_written_first(struct apply *a)
+{
+    bool is_first = apply_has_level(a, LEVEL_NAMED_EVENTS);
+    int rc = 0;
+
+    if (!is_first)
+        READ_EACH (read_node_table, it, a->view, &rc)
+            is_first |= !it.row->is_removed &&
+                        span_has_prefix(span_text(it.row->version), SPAN("0.5."));
+    (void)apply_checked(a, rc);
+    return is_first;
+}
+
 static void team_change_members(struct apply *a, const Store__TeamChange *c,
                                 Store__TeamRow *row)
 {
     if (!team_can_change(a, c))
         return;
-    /* team.created precedes team.joined. The state's hash covers this write, which releases
-     * without events do not make. */
-    if (apply_has_level(a, LEVEL_NAMED_EVENTS) && !apply_team(a, c->team))
+    if (!apply_team(a, c->team) && team_is_written_first(a))
         apply_team_put(a, c->team, row);
     for (size_t i = 0; i < c->n_joining; i++) {
         team_join(a, c->team, span_text(c->joining[i]), row);
