@@ -13,7 +13,6 @@ import pathlib
 import platform
 import re
 import shutil
-import socket
 import subprocess
 import sys
 import tempfile
@@ -234,12 +233,8 @@ def the_servers_own_throttle_delays_a_backup():
     breaker = "s3.circuitBreaker -global -type Count -actions Write -apply -values"
     with relayed("throttled") as relay, contextlib.ExitStack() as rivals:
 
-        def begin_write(request):
-            """The server may refuse this write, if the deletion overtakes it."""
-            rival = rivals.enter_context(
-                socket.create_connection((s3().address, seaweedfs.HTTP_PORT)))
-            head = f"{request.requestline}\r\n{request.headers}".replace("\r", "")
-            rival.sendall(head.replace("\n", "\r\n").encode())  # and no body
+        def begin_write(request):  # the server refuses it if the deletion overtakes it
+            rivals.enter_context(request.forward_head())
             return relay.deletion.forward()[0] in (429, 503)
 
         def answer(request):

@@ -393,6 +393,7 @@ def both_states(s):
                 "include_text": True,
                 "alert_text": "a",
                 "call_text": "a",
+                "missed_call_text": "a",
                 "rooms": "none",
                 "services": "a.test",
             },

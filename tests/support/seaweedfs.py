@@ -176,6 +176,13 @@ class Request(http.server.BaseHTTPRequestHandler):
         finally:
             connection.close()
 
+    def forward_head(self):
+        """Returns a connection on which the server waits for the request's body."""
+        connection = socket.create_connection((self.server.behind, HTTP_PORT))
+        head = f"{self.requestline}\r\n{self.headers}".replace("\r", "")
+        connection.sendall(head.replace("\n", "\r\n").encode())
+        return connection
+
     def serve(self):
         self.body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
         self.server.requests.append(f"{self.command} {self.path}")
