@@ -392,7 +392,7 @@ static bool room_status_is_unsettled(const struct session *s, struct span room)
 }
 
 /* p: NULL to drop the stanza. */
-static void room_status_put(struct session *s, uint64_t n, struct packet *p, size_t reach)
+static void room_status_put(struct session *s, uint64_t n, struct packet *p, size_t fanout)
 {
     if (p) {
         struct actor_msg *msg = actor_msg_new(ACTOR_MSG_ROOM);
@@ -400,7 +400,7 @@ static void room_status_put(struct session *s, uint64_t n, struct packet *p, siz
         msg->packet = packet_ref(p);
         msg->n = n;
         msg->is_held = hold_queue_is_behind(s, p->room);
-        fanout_limit_add(s, reach);
+        fanout_limit_add(s, fanout);
         hold_queue_put(s, n, msg);
     } else {
         progress_transient(s, n);

@@ -51,7 +51,7 @@ static ProtobufCBinaryData rooms_secret(void)
     return (ProtobufCBinaryData){APPLY_ROOM_SECRET_SIZE, secret};
 }
 
-void rooms_reach(struct session *s, struct span room, size_t times)
+void rooms_count_fanout(struct session *s, struct span room, size_t times)
 {
     READ_OWNED Store__RoomRow *row = NULL;
     size_t count = 1;
@@ -96,7 +96,7 @@ void rooms_enter(struct session *s, uint64_t n, const struct rooms_entry *entry,
         *enter->history = *entry->history; /* it has no pointers */
     }
     command->room_enter = enter;
-    rooms_reach(s, entry->room, 1);
+    rooms_count_fanout(s, entry->room, 1);
     session_input_command(s, n, command, ticket, done);
 }
 
@@ -117,7 +117,7 @@ void rooms_leave(struct session *s, uint64_t n, struct span room, struct span bo
     if (room.size)
         occupancy_set_left(s, room, true);
     if (room.size)
-        rooms_reach(s, room, 1);
+        rooms_count_fanout(s, room, 1);
     session_input_command(s, n, command, ticket, done);
 }
 
@@ -127,7 +127,7 @@ void rooms_change(struct session *s, uint64_t n, const Store__RoomChange *change
     CLEANUP(strbuf_wipe) struct strbuf packed = {0}; /* may contain a password */
     Store__Command *command = rooms_command(STORE__COMMAND__BODY_ROOM_CHANGE);
     const size_t size = store__room_change__get_packed_size(change);
-    rooms_reach(s, span_text(change->room), change->n_steps ? change->n_steps : 1);
+    rooms_count_fanout(s, span_text(change->room), change->n_steps ? change->n_steps : 1);
     store__room_change__pack(change, (uint8_t *)strbuf_reserve(&packed, size));
     packed.size = size;
     command->room_change = store__room_change__unpack(NULL, size, (const uint8_t *)packed.data);

@@ -54,7 +54,7 @@ void rooms_change(struct session *s, uint64_t n, const Store__RoomChange *change
                   struct span ticket, session_done_fn done);
 
 /* Charges the fan-out limit (fanout_limit.h) for `times` stanzas to every occupant. */
-void rooms_reach(struct session *s, struct span room, size_t times);
+void rooms_count_fanout(struct session *s, struct span room, size_t times);
 
 /* Routes a transient request or reply between occupants; p->to is room/nick. Returns 0 if the
  * stanza is handled. Otherwise the caller answers it: ERR_DENIED if the session is not an

@@ -102,7 +102,7 @@ void session_handled(struct session *s, uint64_t n)
 void session_send(struct session *s, uint64_t n, struct packet *p)
 {
     if (p->kind == PACKET_GROUPCHAT && p->room.size)
-        rooms_reach(s, p->room, 1);
+        rooms_count_fanout(s, p->room, 1);
     session_input_packet(s, n, p);
 }
 
