@@ -482,7 +482,9 @@ class Cluster:
         try:
             wait_ready("cluster that is well", lambda: all(map(is_well, self.living())), limit_s)
         except TimedOut as error:
-            raise TimedOut(f"{error}\n{last.stdout}{last.stderr}") from None
+            # A divergence is a wrong result, so the runner must not repeat the script.
+            kind = AssertionError if "diverged" in last.stdout + last.stderr else TimedOut
+            raise kind(f"{error}\n{last.stdout}{last.stderr}") from None
 
     def close(self):
         close_all(self.nodes)
