@@ -107,8 +107,11 @@ static void degraded_send_spool(struct pending_op *op)
 {
     struct session *s = op->session;
     const bool may_move = s->is_resumable && !s->worker->degraded.is_total;
-    /* Also in a pair, a client that has left may have a claim in flight at the other node. */
-    const bool may_be_claimed = may_move || (s->is_resumable && !s->frontend);
+    /* Also in a pair, a client can resume and resend the message. One that has left may have a
+     * claim in flight at the other node. And an earlier stanza can still be refused, which
+     * keeps h below this one. */
+    const bool is_next = MAX(s->inbound.safe, s->safe_local) == op->n - 1;
+    const bool may_be_claimed = may_move || (s->is_resumable && (!s->frontend || !is_next));
     const char *refusal = spool_send_refusal(s->worker, op->packet);
     const struct spool_send_options options = {
         .session_epoch = may_be_claimed ? s->live.epoch : 0,

@@ -3,6 +3,7 @@
 #include "node/im/spool/spool.h"
 
 #include "node/im/spool/spool_file.h"
+#include "replication/read/read.h"
 #include "tests/support/imspool.h"
 #include "tests/support/turnedclock.h"
 
@@ -291,6 +292,25 @@ static void an_original_that_is_not_synced_yet_is_found(void **state)
     assert_true(requests[2].is_duplicate);
 }
 
+/* The survivor of a pair cannot acknowledge a message while an earlier stanza is unfinished. */
+static void a_message_that_h_may_omit_is_recorded_for_its_session(void **state)
+{
+    struct test *t = *state;
+    READ_OWNED Store__SessionRow *row = NULL;
+    imcluster_sign_in(&t->c, &t->a, N1, "alice", "x");
+    imcluster_sign_in(&t->c, &t->b, N1, "bob", "y");
+    IMWORLD_UNTIL(t->a.w, t->a.safe == 1 && t->b.safe == 1);
+    struct im_worker *w = t->a.session->worker;
+    imspool_lose_quorum(t);
+    w->degraded.is_total = true;
+    const uint64_t unfinished = session_count(t->a.session);
+    imclient_say(&t->a, BOB, "m");
+    imclient_await(&t->b, MESSAGE);
+    imspool_regain_quorum(t);
+    assert_int_equal(read_session(im_view(w->im), session_info_id(t->a.session), &row), 1);
+    assert_int_equal(row->spooled_n, unfinished + 1);
+}
+
 /* ---- A restart --------------------------------------------------------------------------- */
 
 static void note_first_replayed(struct packet *p, void *arg)
@@ -338,6 +358,7 @@ int main(void)
         CASE(a_provisional_claim_replaces_an_earlier_login),
         CASE(the_count_of_another_stream_confirms_no_copy),
         CASE(an_original_that_is_not_synced_yet_is_found),
+        CASE(a_message_that_h_may_omit_is_recorded_for_its_session),
         CASE(a_message_without_a_copy_gets_none_after_a_restart),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
