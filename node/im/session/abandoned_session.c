@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/event/loop.h"
+#include "base/sys/monoclock.h"
 #include "base/util/err.h"
 #include "base/util/list.h"
 #include "base/util/mem.h"
@@ -35,6 +36,7 @@ struct abandoned_session {
     struct user *user;
     char id[SESSION_ID_SIZE];
     uint32_t client_h;
+    uint64_t abandoned_us;     /* sessions that were bound earlier are those of other clients */
     uint64_t position;         /* of the change feed at the bind */
     struct takeover_sent sent; /* by the send marks that this node had then */
     uint64_t epoch;            /* in which this node served it; 0: it did not */
@@ -111,7 +113,8 @@ static bool abandoned_has_received(const struct session *s, const Store__Session
            read_inbox_has(im_view(u->worker->im), user_name(u), p->index) == 0;
 }
 
-/* Another abandoned session of the user may defer the messages again. */
+/* Leaves out what the session `ended` has received, unless that is NULL. Another abandoned
+ * session of the user may defer the messages again. */
 static void abandoned_deliver(struct session *s, const Store__SessionRow *ended)
 {
     CLEANUP(mem_release) uint64_t *indexes = STEAL(s->deferred);
@@ -152,13 +155,14 @@ static void abandoned_finish(struct abandoned_session *a, const Store__SessionRo
 {
     struct user *u = a->user;
     struct im_worker *w = u->worker;
+    const uint64_t abandoned_us = a->abandoned_us;
     CHAIN_REMOVE(&u->abandoned, a, next);
     abandoned_settle_copies(a, ended);
     early_delivery_free_all(&a->copies);
     takeover_sent_done(&a->sent);
     free(a);
     for (struct session *s = u->sessions; s; s = s->next)
-        abandoned_deliver(s, ended);
+        abandoned_deliver(s, s->live.bound_us >= abandoned_us ? ended : NULL);
     inbox_spread_addressed(u);
     u->pending--;
     user_release(u);
@@ -222,6 +226,7 @@ static void abandoned_add(struct user *u, struct span id, uint32_t client_h,
     *a = (struct abandoned_session){.next = u->abandoned,
                                     .user = u,
                                     .client_h = client_h,
+                                    .abandoned_us = wallclock_us(),
                                     .position = w->feed.position,
                                     .retry = {.expired = abandoned_propose, .arg = a}};
     memcpy(a->id, id.ptr, SESSION_ID_SIZE);

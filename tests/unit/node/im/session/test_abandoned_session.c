@@ -16,11 +16,11 @@ static void lose_quorum(struct im_worker *w)
     w->degraded.is_on = w->degraded.is_total = true;
 }
 
-static void bind_after_refusal(struct imclient *c, struct imworld *w, const char *user,
-                               const struct imclient *former, uint64_t h)
+static void bind_as(struct imclient *c, struct imworld *w, const char *user,
+                    const char *resource, const struct imclient *former, uint64_t h)
 {
     const struct session_options options = {.user = span_text(user),
-                                            .resource = SPAN("new"),
+                                            .resource = span_text(resource),
                                             .abandoned_id =
                                                 span_of(former->id, SESSION_ID_SIZE),
                                             .abandoned_h = (uint32_t)h};
@@ -30,6 +30,12 @@ static void bind_after_refusal(struct imclient *c, struct imworld *w, const char
     IMWORLD_UNTIL(w, c->is_bound);
     assert_int_equal(c->bound_rc, 0);
     imclient_show(c, PRESENCE_AVAILABLE, 0, NULL);
+}
+
+static void bind_after_refusal(struct imclient *c, struct imworld *w, const char *user,
+                               const struct imclient *former, uint64_t h)
+{
+    bind_as(c, w, user, "new", former, h);
 }
 
 /* Bob is sent two messages on N2. Returns the h that counts the first. */
@@ -122,6 +128,26 @@ static void later_messages_wait_for_the_end(void **state)
     assert_int_equal(imclient_times(&t->b2, "M " ALICE "/x 1 [late]"), 0);
 }
 
+/* Two clients of Bob give up their sessions at N3. Only the second has the first message. */
+static void another_client_gets_what_an_ended_session_had(void **state)
+{
+    struct test *t = *state;
+    struct im_worker *w = bobs_worker(t, N3);
+    imclient_bind(&t->a, &t->c.nodes[N1], "alice", "x");
+    imclient_bind(&t->a2, &t->c.nodes[N2], "bob", "z");
+    imclient_bind(&t->b, &t->c.nodes[N2], "bob", "y");
+    session_enable_acks(t->b.session, true);
+    lose_quorum(w);
+    bind_as(&t->b3, &t->c.nodes[N3], BOB, "other", &t->a2, 0);
+    bind_after_refusal(&t->b2, &t->c.nodes[N3], BOB, &t->b, 1);
+    imclient_say(&t->a, BOB "/y", "1");
+    imclient_say(&t->a, BOB "/y", "2");
+    IMWORLD_UNTIL(t->a.w, t->b.count == 2 && t->b3.session->deferred_count == 2);
+    degraded_mode_open(&w->degraded, w);
+    imclient_await(&t->b3, "M " ALICE "/x 2 [late]");
+    assert_int_equal(imclient_times(&t->b3, "M " ALICE "/x 1 [late]"), 1);
+}
+
 static void the_session_of_another_user_stays(void **state)
 {
     struct test *t = *state;
@@ -146,6 +172,8 @@ int main(void)
                                         imcluster_teardown),
         cmocka_unit_test_setup_teardown(later_messages_wait_for_the_end, imcluster_setup,
                                         imcluster_teardown),
+        cmocka_unit_test_setup_teardown(another_client_gets_what_an_ended_session_had,
+                                        imcluster_setup, imcluster_teardown),
         cmocka_unit_test_setup_teardown(the_session_of_another_user_stays, imcluster_setup,
                                         imcluster_teardown),
     };
