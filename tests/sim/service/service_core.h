@@ -77,6 +77,7 @@ struct service_arrival {
     uint64_t h_process;   /* where the device abandoned that session; 0: it did not */
     uint64_t h_stored_us; /* when the log got the h with which it did so; 0: not yet */
     bool is_degraded;     /* the node had no quorum, or the session no claim */
+    bool has_moved;       /* the device has given an h to another process since */
 };
 
 struct service_message {

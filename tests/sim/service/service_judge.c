@@ -69,9 +69,20 @@ void service_judge_lost_h(struct service_device *d)
         s->messages[i].may_return[d->number] |= s->messages[i].got[d->number] > 0;
 }
 
+/* A node's record of a client's early copies does not follow the client to another node. */
+static void judge_moved(struct service_device *d)
+{
+    for (size_t i = 1; i <= d->service->message_count; i++) {
+        struct service_arrival *first = &d->service->messages[i].arrivals[d->number];
+        first->has_moved |=
+            first->is_degraded && first->process != service_stream_process(d->stream);
+    }
+}
+
 void service_judge_abandoned(struct service_device *d)
 {
     struct service *s = d->service;
+    judge_moved(d);
     for (size_t i = 1; i <= s->message_count; i++) {
         struct service_arrival *first = &s->messages[i].arrivals[d->number];
         if (memcmp(first->session_id, d->id, SESSION_ID_SIZE) == 0)
@@ -119,8 +130,8 @@ static bool judge_may_be_unknown(const struct service_device *d,
 {
     const uint64_t process = service_stream_process(d->stream);
     const bool is_new_session = memcmp(first->session_id, d->id, SESSION_ID_SIZE) != 0;
-    if (d->service->config->is_strict ||
-        (process == first->process && (!first->h_process || first->h_process == process)))
+    if (d->service->config->is_strict || (process == first->process && !first->has_moved &&
+                                          (!first->h_process || first->h_process == process)))
         return false;
     /* The new session reads its inbox when it becomes available. */
     const bool was_h_stored = first->h_stored_us && first->h_stored_us < d->available_sent_us;
@@ -250,6 +261,7 @@ static void judge_presence(struct service_device *d, const char *text)
 
 void service_judge_resumed(struct service_device *d, uint64_t presence_n)
 {
+    judge_moved(d);
     if (presence_n < d->shown_n)
         service_doubt(d, presence_n);
     if (d->missed_session == d->session)
