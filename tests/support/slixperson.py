@@ -100,17 +100,19 @@ async def friends(*names):
     for one in people:
         for other in people:
             if one is not other:
-                await wait_both(one, other.boundjid.bare)
+                await wait_both(one, other.boundjid)
     return people
 
 
-async def wait_both(one, contact):
+async def wait_both(one, jid):
+    """Until the subscription is mutual, and that session's presence has arrived."""
+    item = one.client_roster[jid.bare]
     for _ in range(LIMIT_S * 20):
-        if one.client_roster[contact]["subscription"] == "both":
+        if item["subscription"] == "both" and jid.resource in item.resources:
             return
         await asyncio.sleep(0.05)
-    raise AssertionError(f"{one.boundjid}: {contact} is "
-                         f"{one.client_roster[contact]['subscription']}")
+    raise AssertionError(f"{one.boundjid}: {jid} is {item['subscription']}, "
+                         f"with {list(item.resources)}")
 
 
 def close():
