@@ -220,7 +220,7 @@ static void session_input_applied(struct pending_op *op, const Store__Result *re
         session_input_copy_private(s, op->packet);
     if (result->outcome == STORE__RESULT__OUTCOME__MALFORMED && op->packet) {
         session_input_bounce(s, op->packet, "internal-server-error");
-    } else if (pending_op_is_transient(op)) {
+    } else if (op->packet && pending_op_is_transient(op)) {
         /* A duplicate is dropped, because it need not be the text that was recorded. */
         op->is_recorded = result->outcome == STORE__RESULT__OUTCOME__DONE;
         if (result->outcome == STORE__RESULT__OUTCOME__REFUSED)
