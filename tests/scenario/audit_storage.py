@@ -148,6 +148,7 @@ def check_reports_the_records_of_a_damaged_file():
         node.start()
         expect("audit.lost" not in findings(node, "audit"))
         node.stop()
+        (node.folder / "data/cluster").mkdir(exist_ok=True)  # a new node may not have it yet
         (node.folder / "data/cluster/audit").write_bytes(b"\xff" * 16)
         node.start()
         expect("lacks at least 1 " in findings(node, "audit")["audit.lost"])

@@ -100,14 +100,19 @@ def own_and_other_node(s):
     return wait_for("the session", lambda: next((p for p in pairs if web_sessions(p[0])), None), 60)
 
 
+def wait_for_balancer(s, node, state):
+    if s.mode:  # nginx has no health checks
+        line = f"central_{s.mode}/im{node.name[1:]} is {state}"
+        wait_for(line, lambda: line in s.balancer.log.read_text(), 60)
+
+
 def drain(s):
     drained, other = own_and_other_node(s)
     drained.ctl("node", "drain", drained.name)
     wait_for("the move", lambda: web_sessions(other) and not web_sessions(drained), 60)
+    wait_for_balancer(s, drained, "DOWN")  # the move can be over before its next check
     drained.ctl("node", "fallback", drained.name)
-    if s.mode:  # nginx has no health checks
-        server = f"central_{s.mode}/im{drained.name[1:]}"
-        wait_for(server, lambda: f"{server} is UP" in s.balancer.log.read_text(), 60)
+    wait_for_balancer(s, drained, "UP")
 
 
 def share_large_files(s, page):
