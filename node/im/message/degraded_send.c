@@ -103,15 +103,27 @@ static bool degraded_send_may_be_resent(const struct session *s)
            s->live.bound_us < refused_us + (uint64_t)DEGRADED_SEND_RESEND_MS * 1000;
 }
 
+/* Whether an earlier stanza awaits the log or another node. A resumption's h can then be below
+ * this message, and the client resends it. Below level 5, the store could take a new message
+ * for that copy. */
+static bool degraded_send_may_be_uncounted(const struct pending_op *op)
+{
+    const struct session *s = op->session;
+
+    for (const struct pending_op *at = TAILQ_FIRST(&s->ops); at != op;
+         at = TAILQ_NEXT(at, entry))
+        if (!at->is_withdrawn && !at->is_set_aside)
+            return read_node_has_level(im_view(s->worker->im), LEVEL_COPY_CONTENT);
+    return false;
+}
+
 static void degraded_send_spool(struct pending_op *op)
 {
     struct session *s = op->session;
     const bool may_move = s->is_resumable && !s->worker->degraded.is_total;
-    /* Also in a pair, a client can resume and resend the message. One that has left may have a
-     * claim in flight at the other node. And an earlier stanza can still be refused, which
-     * keeps h below this one. */
-    const bool is_next = MAX(s->inbound.safe, s->safe_local) == op->n - 1;
-    const bool may_be_claimed = may_move || (s->is_resumable && (!s->frontend || !is_next));
+    /* Also in a pair, a client that has left may have a claim in flight at the other node. */
+    const bool may_be_claimed =
+        may_move || (s->is_resumable && (!s->frontend || degraded_send_may_be_uncounted(op)));
     const char *refusal = spool_send_refusal(s->worker, op->packet);
     const struct spool_send_options options = {
         .session_epoch = may_be_claimed ? s->live.epoch : 0,

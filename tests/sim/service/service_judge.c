@@ -69,7 +69,7 @@ void service_judge_lost_h(struct service_device *d)
         s->messages[i].may_return[d->number] |= s->messages[i].got[d->number] > 0;
 }
 
-/* A node's record of a client's early copies does not follow the client to another node. */
+/* What a node has delivered without a quorum is forgotten when the client changes nodes. */
 static void judge_moved(struct service_device *d)
 {
     for (size_t i = 1; i <= d->service->message_count; i++) {
@@ -126,11 +126,13 @@ static bool judge_was_available(const struct service_device *d, const struct ser
  * delivery without a quorum. The process that made that delivery knows, unless the device gave
  * its h to another one. */
 static bool judge_may_be_unknown(const struct service_device *d,
-                                 const struct service_arrival *first, bool is_degraded)
+                                 const struct service_message *m, bool is_degraded)
 {
+    const struct service_arrival *first = &m->arrivals[d->number];
+    const bool is_forgotten = first->has_moved && m->try_count > 1;
     const uint64_t process = service_stream_process(d->stream);
     const bool is_new_session = memcmp(first->session_id, d->id, SESSION_ID_SIZE) != 0;
-    if (d->service->config->is_strict || (process == first->process && !first->has_moved &&
+    if (d->service->config->is_strict || (process == first->process && !is_forgotten &&
                                           (!first->h_process || first->h_process == process)))
         return false;
     /* The new session reads its inbox when it becomes available. */
@@ -174,7 +176,7 @@ static void judge_message(struct service_device *d, size_t number, bool is_early
     /* The store keeps no record of a refused message, so a second try is a new message. */
     m->may_repeat |= m->returned_count && m->try_count > 1;
     const bool is_strict = m->kind == SERVICE_MESSAGE && !m->may_repeat &&
-                           !(m->got[d->number] && judge_may_be_unknown(d, first, is_degraded));
+                           !(m->got[d->number] && judge_may_be_unknown(d, m, is_degraded));
     if (!m->got[d->number]) {
         *first = (struct service_arrival){.process = service_stream_process(d->stream),
                                           .is_degraded = is_degraded || is_early};

@@ -292,18 +292,23 @@ static void an_original_that_is_not_synced_yet_is_found(void **state)
     assert_true(requests[2].is_duplicate);
 }
 
-/* The survivor of a pair cannot acknowledge a message while an earlier stanza is unfinished. */
+/* The survivor of a pair cannot acknowledge a message while an earlier change awaits the log.
+ */
 static void a_message_that_h_may_omit_is_recorded_for_its_session(void **state)
 {
     struct test *t = *state;
+    const struct span other = SPAN("carol@d.example");
     READ_OWNED Store__SessionRow *row = NULL;
     imcluster_sign_in(&t->c, &t->a, N1, "alice", "x");
     imcluster_sign_in(&t->c, &t->b, N1, "bob", "y");
     IMWORLD_UNTIL(t->a.w, t->a.safe == 1 && t->b.safe == 1);
     struct im_worker *w = t->a.session->worker;
+    const uint64_t unfinished = session_count(t->a.session);
+    session_block(t->a.session, unfinished,
+                  &(struct session_block_change){.add = &other, .add_count = 1}, SPAN("block"),
+                  imclient_done);
     imspool_lose_quorum(t);
     w->degraded.is_total = true;
-    const uint64_t unfinished = session_count(t->a.session);
     imclient_say(&t->a, BOB, "m");
     imclient_await(&t->b, MESSAGE);
     imspool_regain_quorum(t);
