@@ -214,7 +214,7 @@ static bool guard_allows_enabling(const Admin__EndUser *user, struct object_erro
 bool directory_guard_may_enable(struct rpc_call *call, const char *address)
 {
     Admin__EndUser *user = NULL;
-    struct object_error error;
+    struct object_error error = {0};
 
     if (call->caller.role >= RPC_ROLE_OPERATOR)
         return true;

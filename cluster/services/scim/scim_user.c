@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/services/scim/scim_user.h"
 
+#include <assert.h>
 #include <strings.h>
 
 #include "base/util/cleanup.h"
@@ -250,6 +251,7 @@ static bool user_fill(struct scim_request *r)
         return false;
     Admin__EndUser *user = c->user;
     const json_t *active = json_object_get(resource, "active");
+    assert(user); /* for a POST, from user_match() */
     scim_entry_fill_profile(r, resource, user);
     if (active)
         directory_sync_set_active(user, json_is_true(active));
@@ -399,8 +401,10 @@ static bool user_prepare(struct scim_request *r)
     struct user_change *c = r->change;
 
     c->former = r->id[0] ? scim_entry_find(r, r->id, &r->arena) : NULL;
-    if (r->id[0] && !c->former)
-        return scim_request_fail_missing(r);
+    if (r->id[0] && !c->former) {
+        (void)scim_request_fail_missing(r);
+        return false;
+    }
     c->user = c->former ? object_value_clone(c->former, &r->arena) : NULL;
     if (!c->user || r->method != SCIM_REQUEST_DELETE)
         return user_fill(r);

@@ -431,23 +431,23 @@ static void muc_iq_archive(struct xmpp_iq *iq, const struct xml_node *payload)
 
 static const struct muc_iq_handler {
     const char *name, *ns;
-    bool is_of_service; /* also valid for the service; false: rooms only */
     void (*handle)(struct xmpp_iq *iq, const struct xml_node *payload);
+    bool is_of_service;   /* also valid for the service; false: rooms only */
     bool is_for_excluded; /* also for somebody whom a wall excludes from the room */
 } muc_iq_handlers[] = {
-    {"query", XMPP_NS_DISCO_INFO, true, muc_disco_handle, true},
-    {"query", XMPP_NS_DISCO_ITEMS, true, muc_disco_handle, false},
-    {"ping", XMPP_NS_PING, true, muc_iq_ping, true},
-    {"search", CHANNEL_SEARCH_NS, true, muc_search_handle, false},
-    {"query", XMPP_NS_SEARCH, true, muc_search_handle_form, false},
-    {"vCard", XMPP_NS_VCARD, false, muc_vcard_handle, false},
-    {"pins", MUC_PINS_NS, false, muc_pins_handle, false},
-    {"query", XMPP_NS_MUC_ADMIN, false, muc_iq_admin_handle, false},
-    {"query", XMPP_NS_MUC_OWNER, false, muc_iq_owner_handle, false},
-    {"query", XMPP_NS_REGISTER, false, muc_iq_register, true},
-    {"moderate", XMPP_NS_MODERATE, false, muc_iq_moderate, false},
-    {"query", XMPP_NS_MAM, false, muc_iq_archive, true},
-    {"metadata", XMPP_NS_MAM, false, muc_iq_archive, true},
+    {"query", XMPP_NS_DISCO_INFO, muc_disco_handle, true, true},
+    {"query", XMPP_NS_DISCO_ITEMS, muc_disco_handle, true, false},
+    {"ping", XMPP_NS_PING, muc_iq_ping, true, true},
+    {"search", CHANNEL_SEARCH_NS, muc_search_handle, true, false},
+    {"query", XMPP_NS_SEARCH, muc_search_handle_form, true, false},
+    {"vCard", XMPP_NS_VCARD, muc_vcard_handle, false, false},
+    {"pins", MUC_PINS_NS, muc_pins_handle, false, false},
+    {"query", XMPP_NS_MUC_ADMIN, muc_iq_admin_handle, false, false},
+    {"query", XMPP_NS_MUC_OWNER, muc_iq_owner_handle, false, false},
+    {"query", XMPP_NS_REGISTER, muc_iq_register, false, true},
+    {"moderate", XMPP_NS_MODERATE, muc_iq_moderate, false, false},
+    {"query", XMPP_NS_MAM, muc_iq_archive, false, true},
+    {"metadata", XMPP_NS_MAM, muc_iq_archive, false, true},
 };
 
 static bool muc_iq_has_room(const struct xmpp_iq *iq)
