@@ -419,6 +419,7 @@ static bool user_begin_step(struct scim_request *r)
     const struct user_change *c = r->change;
     const bool is_prepared = user_prepare(r);
 
+    assert(!is_prepared || c->user);
     if (is_prepared && c->user->password[0] && !c->is_hashed)
         user_hash(r);
     else if (is_prepared && user_stage_leaver(r))
