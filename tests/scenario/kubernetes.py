@@ -214,7 +214,13 @@ def expect_files() -> None:
 
 def expect_quiet_check() -> None:
     ctl("setting", "set", "backup.warning_days", 0)
-    found = json.loads(ctl("check", "-o", "json", statuses=(0, 4)))["findings"]
+
+    def findings_once_names_resolve() -> Any:
+        """A new pod's DNS record can appear after the pod is ready."""
+        found = json.loads(ctl("check", "-o", "json", statuses=(0, 4)))["findings"]
+        return all("does not resolve" not in f["seen"] for f in found) and found
+
+    found = wait_for("DNS records of all pods", findings_once_names_resolve, 60)
     # A busy machine's disk can be slow.
     problems = [f for f in found if f["state"] != "PASS" and f["id"] != "disk.write"]
     expect(not problems, problems)
