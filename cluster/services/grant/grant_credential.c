@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/services/grant/grant_credential.h"
 
+#include <assert.h>
+
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "cluster/services/config/cluster_settings.h"
@@ -109,6 +111,7 @@ char *grant_credential_warning(const struct statedb_view *view, const char *user
 {
     CLEANUP(strbuf_done) struct strbuf text = {0};
     char *id = NULL;
+    assert(user);
     (void)read_identity(view, span_text(user), arena, &id);
     struct credential_search search = {.user = user, .id = id};
     grant_credential_each(view, credential_name_if_owned, &search);

@@ -115,8 +115,8 @@ static void request_committed(int rc, const Store__Result *result, void *arg)
         r->type->change(r);
         return;
     }
-    if (rc < 0 || is_late)
-        (void)scim_request_fail_store(r, rc < 0 ? rc : ERR_FULL);
+    if (rc != 0 || is_late)
+        (void)scim_request_fail_store(r, is_late ? ERR_FULL : rc);
     else
         (void)scim_request_fail_rule(r, &error);
     scim_request_end(r, 0);
