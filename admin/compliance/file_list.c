@@ -49,7 +49,9 @@ static const char *list_state(const struct statedb_view *view, const Store__Uplo
     case READ_UPLOAD_HIDDEN:
         return "hidden";
     case READ_UPLOAD_REMOVED:
-        return row && read_upload_is_due(row->removal, read_grace(view)) ? "erased" : "removed";
+        return row && row->removal && read_upload_is_due(row->removal, read_grace(view))
+                   ? "erased"
+                   : "removed";
     case READ_UPLOAD_ERASED:
         return "erased";
     case READ_UPLOAD_VALID:
