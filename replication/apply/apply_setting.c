@@ -7,10 +7,20 @@
 #include "replication/apply/compliance/apply_holds.h"
 #include "replication/apply/peer/apply_component.h"
 #include "replication/apply/peer/apply_federation.h"
+#include "replication/apply/peer/apply_own_entry.h"
+#include "replication/apply/peer/apply_peer.h"
 #include "replication/raft/level.h"
 #include "replication/read/read_compliance.h"
 
 enum { SETTING_NAME_MAX = 128, SETTING_VALUE_MAX = 64 * 1024 }; /* bytes */
+
+/* a->key names the setting. */
+static bool setting_differs(struct apply *a, const Store__SettingSet *c)
+{
+    const Store__SettingRow *former = APPLY_GET(a, KEYSPACE_SETTINGS, store__setting_row);
+
+    return strcmp(former ? former->value : "", c->value) != 0;
+}
 
 void apply_setting_set(struct apply *a, const Store__SettingSet *c)
 {
@@ -33,6 +43,8 @@ void apply_setting_set(struct apply *a, const Store__SettingSet *c)
     row.value = c->value;
     row.index = apply_has_level(a, LEVEL_PRECONDITIONS) ? a->index : 0;
     keyspace_text(&a->key, a->group, span_text(c->name));
+    const bool changes_entries =
+        apply_own_entry_shows_setting(c->name) && setting_differs(a, c);
     if (c->value[0])
         apply_put(a, KEYSPACE_SETTINGS, &row.base);
     else
@@ -42,6 +54,8 @@ void apply_setting_set(struct apply *a, const Store__SettingSet *c)
     if (strcmp(c->name, READ_COMPLIANCE_SETTING) == 0)
         apply_holds_setting_changed(a);
     apply_grace_setting_changed(a, c->name, grace);
+    if (changes_entries)
+        apply_peer_policy_changed(a);
 
     Store__FeedRow feed = STORE__FEED_ROW__INIT;
     feed.kind = STORE__FEED_ROW__KIND__SETTING;

@@ -111,4 +111,5 @@ enum {
     LEVEL_PREFS_ADDRESSES = 5, /* all archive preferences follow a rename or a removal */
     LEVEL_LATE_ACKS = 5,       /* a takeover allows for SESSION_ACK_DELAY_MS */
     LEVEL_TEAMWORK = 5,        /* pinned messages, and a limit on mentions */
+    LEVEL_PEER_POLICY = 5,     /* a setting that directory entries show starts a comparison */
 };

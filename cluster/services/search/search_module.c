@@ -17,7 +17,9 @@
 #include "cluster/services/peering/peer_info.h"
 #include "cluster/services/peering/peer_user.h"
 #include "proto/rpc/rpc_message.h"
+#include "replication/raft/level.h"
 #include "replication/read/read.h"
+#include "replication/read/read_node.h"
 #include "replication/read/read_peer.h"
 #include "replication/replica.h"
 
@@ -154,8 +156,7 @@ static void search_sync_answered(int rc, const Store__Result *result, void *arg)
                  LOG_STR("why", err_name(rc)));
 }
 
-/* Peers search their copies of our entries, so they need these again when a setting changes.
- */
+/* Below LEVEL_PEER_POLICY, this also does the work of apply_peer_policy_changed(). */
 static void search_follow_setting(struct search_keeper *k)
 {
     CLEANUP(arena_done) struct arena arena = {0};
@@ -165,7 +166,8 @@ static void search_follow_setting(struct search_keeper *k)
     k->policy ^= changed;
     if (changed & PEER_USER_OVERRIDES_VCARD)
         directory_index_invalidate(k->index);
-    if (!changed || !job_module_is_runner(k->services))
+    if (!changed || read_node_has_level(view, LEVEL_PEER_POLICY) ||
+        !job_module_is_runner(k->services))
         return;
     const struct read_peer_list peers = read_peer_all(view, &arena);
     for (size_t i = 0; i < peers.count; i++) {

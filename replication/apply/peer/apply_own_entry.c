@@ -30,14 +30,29 @@ void apply_own_entry_add(struct apply *a, Peering__DirectoryEntry *entry, const 
     entry->attributes[entry->n_attributes++] = attribute;
 }
 
+static const char *const own_entry_settings[] = {"search.allowed", "uds.require_authentication",
+                                                 "directory.override_vcard"};
+
+bool apply_own_entry_shows_setting(const char *name)
+{
+    for (size_t i = 0; i < COUNT_OF(own_entry_settings); i++)
+        if (strcmp(name, own_entry_settings[i]) == 0)
+            return true;
+    return false;
+}
+
+/* An entry gets its version when it is queued, and follows the settings when it is sent. So a
+ * setting that returns to its former value must not restore the former version. */
 uint64_t apply_own_entry_policy_version(struct apply *a)
 {
-    static const char *const names[] = {"search.allowed", "uds.require_authentication",
-                                        "directory.override_vcard"};
     CLEANUP(strbuf_done) struct strbuf values = {0};
 
-    for (size_t i = 0; i < COUNT_OF(names); i++) {
-        keyspace_text(&a->key, a->group, span_text(names[i]));
+    read_peer_key(&a->key, KEYSPACE_PEER_IDENTITY, 0, SPAN_NONE);
+    const Store__PeeringRow *identity = APPLY_GET(a, KEYSPACE_MENTIONS, store__peering_row);
+    if (identity && identity->policy_index)
+        strbuf_add_u64be(&values, identity->policy_index);
+    for (size_t i = 0; i < COUNT_OF(own_entry_settings); i++) {
+        keyspace_text(&a->key, a->group, span_text(own_entry_settings[i]));
         const Store__SettingRow *row = APPLY_GET(a, KEYSPACE_SETTINGS, store__setting_row);
         strbuf_printf(&values, "%s\n", row ? row->value : "");
     }

@@ -34,6 +34,7 @@ void apply_own_entry_add(struct apply *a, Peering__DirectoryEntry *entry, const 
 /* Level 3: an entry has this attribute, in hexadecimal. The version is odd, and changes with
  * anything that the entry has when it is sent. It is 0 if there is no entry. */
 #define APPLY_OWN_ENTRY_VERSION "version"
+bool apply_own_entry_shows_setting(const char *name);
 uint64_t
 apply_own_entry_policy_version(struct apply *a); /* of the settings that entries show */
 uint64_t apply_own_entry_user_version(struct apply *a, struct span user,

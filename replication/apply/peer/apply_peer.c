@@ -267,6 +267,24 @@ static void peer_begin_sync(struct apply *a, Store__PeerRow *row)
     apply_homes_begin_sync(a, row);
 }
 
+void apply_peer_policy_changed(struct apply *a)
+{
+    Store__PeeringRow *identity = peering_row_get(a);
+
+    if (!identity || !apply_has_level(a, LEVEL_PEER_POLICY))
+        return;
+    identity->policy_index = a->index;
+    peering_row_put(a, identity);
+
+    const struct read_peer_list all = read_peer_all(a->view, a->arena);
+    for (size_t i = 0; i < all.count; i++) {
+        if (all.rows[i]->is_removing)
+            continue;
+        peer_begin_sync(a, all.rows[i]);
+        apply_outbox_peer_put(a, all.rows[i]);
+    }
+}
+
 static void peer_step_describe(struct apply *a, Store__PeerRow *row, const Store__PeerChange *c)
 {
     const Peering__ClusterInfo *former = row->cluster;

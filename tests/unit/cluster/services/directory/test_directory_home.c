@@ -42,6 +42,14 @@ static void add_person(struct cluster *c, const char *id, const char *address, c
 }
 
 /* East gets the users of west as the link sends them. */
+static void send_queued_users(void)
+{
+    READ_EACH (read_peer_outbox, it, view(&west), PEER, 0, &west.s.arena, NULL) {
+        peer_user_describe(view(&west), it.row->item->directory->entries[0], &west.s.arena);
+        (void)store_peer_receive(&east.s, PEER, it.row->item, 0);
+    }
+}
+
 static int set_up(void **state)
 {
     (void)state;
@@ -58,10 +66,7 @@ static int set_up(void **state)
     add_person(&west, "grace", GRACE, "gh@mail.test", "+1 (555) 1001");
     add_person(&west, "o'neil", "lena" AT, "", "555-1002");
     add_person(&west, "alice", "a.other" AT, "", "555-1002");
-    READ_EACH (read_peer_outbox, it, view(&west), PEER, 0, &west.s.arena, NULL) {
-        peer_user_describe(view(&west), it.row->item->directory->entries[0], &west.s.arena);
-        (void)store_peer_receive(&east.s, PEER, it.row->item, 0);
-    }
+    send_queued_users();
     return 0;
 }
 
@@ -158,6 +163,45 @@ static void the_applier_knows_the_shared_kinds_and_fields(void **state)
                      READ_OBJECT_USER_NUMBER);
 }
 
+static void set_at_west(const char *name, const char *value)
+{
+    Store__SettingSet set = STORE__SETTING_SET__INIT;
+
+    set.name = UNCONST(name);
+    set.value = UNCONST(value);
+    (void)store_apply(&west.s, STORE_COMMAND(SETTING_SET, setting_set, &set));
+}
+
+static bool east_finds(const char *address)
+{
+    return peer_user_is_searchable(read_peer_entry(view(&east), PEER,
+                                                   PEERING__DIRECTORY_ENTRY__KIND__USER,
+                                                   span_text(address), &east.s.arena));
+}
+
+static void a_peer_follows_a_setting_that_is_changed_and_reset(void **state)
+{
+    Store__PeerChange create = STORE_PEER_STEP(IDENTITY, 0);
+    Store__PeeringRow identity = STORE__PEERING_ROW__INIT;
+
+    (void)state;
+    create.identity = &identity;
+    (void)store_peer_apply(&west.s, create);
+    exchange_all();
+    set_at_west("search.allowed", "");
+    set_at_west("xmpp.rate", "100");
+    assert_false(comparison(&west)->is_due);
+
+    add_person(&west, "ada", "ada" AT, "", "555-1003");
+    set_at_west("search.allowed", "admins");
+    assert_true(comparison(&west)->is_due);
+    send_queued_users();
+    assert_false(east_finds("ada" AT));
+    set_at_west("search.allowed", "");
+    exchange_all();
+    assert_true(east_finds("ada" AT));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -165,6 +209,7 @@ int main(void)
         cmocka_unit_test_setup(the_error_for_a_uuid_names_the_home, set_up),
         cmocka_unit_test_setup(servers_take_clients_and_offer_the_service, set_up),
         cmocka_unit_test_setup(the_applier_knows_the_shared_kinds_and_fields, set_up),
+        cmocka_unit_test_setup(a_peer_follows_a_setting_that_is_changed_and_reset, set_up),
     };
     return cmocka_run_group_tests(tests, open_stores, close_stores);
 }
