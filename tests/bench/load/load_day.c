@@ -280,8 +280,7 @@ int load_day_close_window(struct load_world *w)
     struct load_day *d = w->scenario;
     const int rc = load_world_quiet(w, DAY_QUIET_US, DAY_QUIET_MAX_US);
     load_world_end(w);
-    d->phase.cpu_us += w->gauge_end.user_us + w->gauge_end.sys_us - w->gauge_begin.user_us -
-                       w->gauge_begin.sys_us;
+    d->phase.cpu_us += w->gauge_end.cpu_us - w->gauge_begin.cpu_us;
     d->phase.stanzas += w->stanzas - d->stanzas_before;
     d->phase.writes += w->crowd.hub.record_count - d->writes_before;
     return rc;

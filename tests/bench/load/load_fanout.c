@@ -54,8 +54,7 @@ int load_fanout_run(struct load_world *w, const struct load_options *o)
     load_pace_done(&s->pace);
     if (rc < 0)
         return rc;
-    const double cpu_us = (double)(w->gauge_end.user_us + w->gauge_end.sys_us) -
-                          (double)(w->gauge_begin.user_us + w->gauge_begin.sys_us);
+    const double cpu_us = (double)w->gauge_end.cpu_us - (double)w->gauge_begin.cpu_us;
     load_report_number(w, "sessions", w->online);
     load_report_number(w, "deliveries_expected", (double)w->tally.sent);
     load_report_number(w, "deliveries", (double)w->tally.received);

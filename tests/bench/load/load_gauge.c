@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "base/util/macros.h"
@@ -18,6 +19,7 @@ enum { FILE_MAX = 4096, PROCESSES_MAX = 65536 };
 struct gauge_process {
     int pid, parent;
     uint64_t user, sys; /* clock ticks */
+    uint64_t children;  /* the part of both that is from children that have ended */
     bool is_watched;
 };
 
@@ -51,8 +53,19 @@ static bool gauge_process_read(int pid, struct gauge_process *ret)
     *ret = (struct gauge_process){.pid = pid,
                                   .parent = (int)fields[4],
                                   .user = fields[14] + fields[16],
-                                  .sys = fields[15] + fields[17]};
+                                  .sys = fields[15] + fields[17],
+                                  .children = fields[16] + fields[17]};
     return word != NULL;
+}
+
+/* Clock ticks are too coarse for a short run. */
+static uint64_t gauge_cpu_us(int pid)
+{
+    clockid_t clock = 0;
+    struct timespec used;
+    if (clock_getcpuclockid(pid, &clock) != 0 || clock_gettime(clock, &used) != 0)
+        return 0;
+    return (uint64_t)used.tv_sec * 1000000 + (uint64_t)used.tv_nsec / 1000;
 }
 
 static uint64_t gauge_pss_kb(int pid)
@@ -114,6 +127,7 @@ void load_gauge_read(const int *pids, unsigned pid_count, struct load_gauge *ret
         ;
     for (size_t i = 0; i < count; i++)
         if (all[i].is_watched) {
+            gauge.cpu_us += gauge_cpu_us(all[i].pid) + all[i].children * tick_us;
             gauge.user_us += all[i].user * tick_us;
             gauge.sys_us += all[i].sys * tick_us;
             gauge.pss_kb += gauge_pss_kb(all[i].pid);

@@ -6,7 +6,8 @@
 #include <stdint.h>
 
 struct load_gauge {
-    uint64_t user_us, sys_us; /* since they began; 10 ms is the kernel's step */
+    uint64_t cpu_us;          /* since they began */
+    uint64_t user_us, sys_us; /* its parts, in steps of 10 ms */
     uint64_t pss_kb;          /* proportional set size */
     uint64_t loopback_bytes;  /* sent by all processes of the machine, with packet headers */
 };

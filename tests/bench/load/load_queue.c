@@ -59,8 +59,7 @@ static int queue_fill_measured(struct load_world *w)
     if (rc < 0)
         return rc;
     load_world_end(w);
-    const double cpu_us = (double)(w->gauge_end.user_us + w->gauge_end.sys_us) -
-                          (double)(w->gauge_begin.user_us + w->gauge_begin.sys_us);
+    const double cpu_us = (double)w->gauge_end.cpu_us - (double)w->gauge_begin.cpu_us;
     const double sent = (double)w->tally.sent;
     load_report_number(w, "queue_rate", load_report_each(sent, elapsed_s));
     load_report_number(w, "queue_cpu_us", load_report_each(cpu_us, sent));

@@ -91,7 +91,8 @@ static void report_window(const struct load_world *w, json_t *report)
     report_set(report, "elapsed_s", elapsed_s);
     report_set(report, "operations", operations);
     report_set(report, "rate", load_report_each(operations, elapsed_s));
-    report_set(report, "cpu_us", load_report_each(user_us + sys_us, operations));
+    report_set(report, "cpu_us",
+               load_report_each((double)b->cpu_us - (double)a->cpu_us, operations));
     report_set(report, "cpu_user_us", load_report_each(user_us, operations));
     report_set(report, "cpu_sys_us", load_report_each(sys_us, operations));
     report_set(report, "load_cpu_us", load_report_each(own_us, operations));
