@@ -199,7 +199,7 @@ def part_group(site):
                 await_pushes(member, 2)
             slapd.delete(f"cn=Everyone,{GROUPS}")
             with site.measured("delete the group"):
-                site.job("ldap", "sync", "staff")
+                site.job("ldap", "sync", "staff", "--confirm-disable")
                 await_pushes(member, size - 1)
             member.leave()
             site.log_in(names[size], 0, 0).leave()
