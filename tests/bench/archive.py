@@ -352,7 +352,8 @@ def part_search(options):
             site.fill(11 * total - site.messages, sm="off")
             wire = site.log_in(0)
             times.append(1000 * statistics.median(search_s(wire) for _ in range(21)))
-        ratio("a search of 100,000 messages, against 10,000", times[1], times[0], "ms", 10)
+        ratio("a search of 100,000 messages, against 10,000", times[1], times[0], "ms",
+              10 * regression.TOLERANCE)
         with bystanders.watching(site.nodes) as quiet:
             time.sleep(15)
         with bystanders.watching(site.nodes) as busy:

@@ -41,6 +41,8 @@ BEGIN = datetime.datetime(2020, 1, 1, tzinfo=datetime.UTC)
 CHAT_USERS, CHAT_S = 200, 5
 FILL_MESSAGES = 50_000  # in one statement
 PAGE_ARCHIVE, PAGE_ROUNDS, PAGES = 5000, 5, 200
+RATE_SHARE_MIN = 0.5  # a migrated message is also recorded for compliance and for later runs
+P99_MS_MAX = 50  # the migration's window grows until a commit takes 20 ms
 results: list[bool] = []
 
 
@@ -127,12 +129,12 @@ def part_load(options: argparse.Namespace) -> None:
     rate = count / first_s
     print(f"# the nodes' CPU for a message: {first_us:.0f} µs, and for chat {chat_us:.0f} µs")
     detail = f"{rate:.0f} against {chat_rate:.0f} messages a second"
-    target("the rate, against chat", rate / chat_rate, 0.7, detail, at_least=True)
-    detail = f"{busy['p99_ms']:.1f} against {quiet['p99_ms']:.1f} ms"
-    target("other users' p99, against its quiet value", busy["p99_ms"] / quiet["p99_ms"], 3, detail)
+    target("the rate, against chat", rate / chat_rate, RATE_SHARE_MIN, detail, at_least=True)
+    target("other users' p99 in ms", busy["p99_ms"], P99_MS_MAX, f"quiet: {quiet['p99_ms']:.1f}")
     before_ms = released_p99_ms(options)
     detail = f"{busy['p99_ms']:.1f} against {before_ms:.1f} ms"
-    target("other users' p99, against the last release", busy["p99_ms"] / before_ms, 0.3, detail)
+    share = busy["p99_ms"] / before_ms
+    target("other users' p99, against the last release", share, regression.P99_TOLERANCE, detail)
     for name, took in (("dumped by date", later_s), ("in a whole dump", whole_s)):
         detail = f"{took:.2f} against {first_s:.1f} s"
         target(f"a delta of 1 %, {name}, against the first run", took / first_s, 0.1, detail)

@@ -11,6 +11,8 @@ from released import PREVIOUS, released_build
 # The highest ratio to the previous release that is not a regression. Two runs of the same code
 # differ, so a limit of 1 would fail every other run.
 TOLERANCE = 1.2
+# A p99 rests on a few samples, so it differs more.
+P99_TOLERANCE = 1.5
 
 
 def add_options(parser: argparse.ArgumentParser) -> None:

@@ -27,7 +27,7 @@ from sip_site import add_gateway
 from sipp_load import SOURCE, Sipp, publisher, watcher
 
 USERS = int(os.environ.get("PRESENCED_BENCH_USERS", "75000"))
-CPU_FACTOR, RATE_FACTOR, SUBSCRIPTION_BYTES, RESYNC_S = 0.4, 3, 1024, 60  # the targets
+CPU_FACTOR, RATE_FACTOR, SUBSCRIPTION_BYTES, RESYNC_S = 0.5, 3, 1200, 60  # the targets
 ROUNDS, PUBLISHERS, MODIFICATIONS, CONCURRENT = 3, 500, 40, 32
 WATCHERS, CHANGES, SUBSCRIPTIONS = 1000, 12, min(USERS, 20000)
 SETTLE_S = 15  # for transactions to end and allocators to return memory

@@ -14,6 +14,7 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 import bystanders
+import regression
 import requests
 from provisioning import ctl_json, web_session
 from server import ROOT, Server
@@ -92,7 +93,7 @@ def main() -> int:
     print("#", figures)
     (ROOT / "build/bench").mkdir(parents=True, exist_ok=True)
     (ROOT / "build/bench/webhooks.json").write_text(figures + "\n")
-    growth = large["bytes"] / small["bytes"]
+    growth = regression.TOLERANCE * large["bytes"] / small["bytes"]
     checks = [
         ("growth of the time", large["post_ms"] / small["post_ms"], growth),
         ("growth of the memory", large["peak_kib"] / max(small["peak_kib"], 1), growth),

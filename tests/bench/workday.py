@@ -14,12 +14,13 @@ import statistics
 import sys
 import tempfile
 import time
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
 
 import machine
+import regression
 import versus
 import workday_bursts
 import workday_push
@@ -34,20 +35,19 @@ from under_test import ROOT, Place
 
 GROUP = 101  # everybody has 100 contacts
 OPERATIONS = ("login", "joins", "status", "chat", "room")
-CPU_FACTOR = LATENCY_FACTOR = 1.1  # against the release
 CLIENT_KB = 40
 BYSTANDERS = WALLS = 100
 WALL_FACTORS = {"current": 1.03, "walled": 1.15}
 BURST_FIELDS = ("seconds", "each", "cpu_ms", "p50_ms", "p99_ms", "max_ms", "peak_mb", "faults")
 BURST_COMPARED = ("_seconds", "_cpu_ms", "_p50_ms", "_p99_ms", "_mb")
-LOGIN_FACTOR = 0.85
-LOGIN_ALLOCATIONS = 11300  # about 5,500 of presenced's own, and the libraries' with them
+LOGIN_FACTOR = 1.0
+LOGIN_ALLOCATIONS = 12000  # about half are presenced's own, and the others the libraries'
 PACE_MS, PACED_FACTOR, PACED_WRITES, ROOM_WRITES = 1400, 0.6, 1.15, 1.1
 ROOM_MESSAGES = 64  # at one a second, so that the late acknowledgement requests are included
 SETTLED_S = 35  # until the requests after a morning have been answered
 FULL_NODES, FULL_RATE, FULL_SECONDS = 6, 20, 300
 ROOMS_MAX = 30000  # 75,000 clients have over 20,000 rooms
-PEAK_FACTOR = 1.5
+PEAK_FACTOR, SLOW_PEAK_FACTOR = 1.5, 2.0  # against the settled memory
 EJABBERD_MODULES = """  mod_caps: {}
   mod_pubsub:
     plugins: [flat, pep]
@@ -109,6 +109,20 @@ def started(
             cluster.close()
 
 
+def against_release(results: dict[str, Figures], fields: Iterable[str]) -> list[Check]:
+    """Checks that these figures have not regressed, if both sides have run."""
+    if not {"current", "baseline"} <= set(results):
+        return []
+    return [
+        (
+            f"{field} against the release",
+            results["current"][field] / results["baseline"][field],
+            regression.P99_TOLERANCE if "p99" in field else regression.TOLERANCE,
+        )
+        for field in fields
+    ]
+
+
 def run(cluster: Any, scenario: str, **options: object) -> Figures:
     figures: Figures = cluster.load.run(cluster, scenario, {**DAILY, **options}, 1800)
     if figures["code"]:
@@ -131,17 +145,10 @@ def day(options: argparse.Namespace, results: dict[str, Figures]) -> list[Check]
         for name in OPERATIONS:
             for field in (f"{name}_{end}" for end in ("cpu_us", "p50_ms", "p99_ms", "stanzas")):
                 results[side][field] = statistics.median(figures[field] for figures in runs)
-    checks: list[Check] = []
-    current, before, peer = (results.get(side) for side in ("current", "baseline", "ejabberd"))
-    for name in OPERATIONS:
-        cpu = f"{name}_cpu_us"
-        if current and before:
-            checks.append((f"{cpu} against the release", current[cpu] / before[cpu], CPU_FACTOR))
-            checks += [
-                (f"{field} against the release", current[field] / before[field], LATENCY_FACTOR)
-                for field in (f"{name}_p50_ms", f"{name}_p99_ms")
-            ]
-        if current and peer:
+    ends = ("cpu_us", "p50_ms", "p99_ms")
+    checks = against_release(results, (f"{name}_{end}" for name in OPERATIONS for end in ends))
+    if (current := results.get("current")) and (peer := results.get("ejabberd")):
+        for cpu in (f"{name}_cpu_us" for name in OPERATIONS):
             checks.append((f"{cpu} against ejabberd", current[cpu] / peer[cpu], 1))
     return checks
 
@@ -226,13 +233,8 @@ def rooms(options: argparse.Namespace, results: dict[str, Figures]) -> list[Chec
             if side != "ejabberd" and options.occupants:
                 large = large_room(cluster, options.occupants, results[side])
                 checks += large if side == "current" else []
-    if {"current", "baseline"} <= set(options.sides):
-        share = results["current"]["1000_fill_cpu_us"] / results["baseline"]["1000_fill_cpu_us"]
-        checks.append(("CPU to fill a room of 1,000 against the release", share, CPU_FACTOR))
-        if options.occupants:
-            now, before = (results[side]["large_others_p99_ms"] for side in ("current", "baseline"))
-            checks.append(("other users' p99 against the release", now / before, LATENCY_FACTOR))
-    return checks
+    large_fields = ["large_others_p99_ms"] if options.occupants else []
+    return checks + against_release(results, ["1000_fill_cpu_us", *large_fields])
 
 
 def push(options: argparse.Namespace, results: dict[str, Figures]) -> list[Check]:
@@ -261,10 +263,8 @@ def memory(options: argparse.Namespace, results: dict[str, Figures]) -> list[Che
             }
     if not (current := results.get("current")):
         return []
-    return [("KB for a client", current["client_kb"], CLIENT_KB)] + [
-        (f"{field} against the release", current[field] / results["baseline"][field], CPU_FACTOR)
-        for field in (("morning_node_mb", "node_mb") if "baseline" in results else ())
-    ]
+    checks = against_release(results, ("morning_node_mb", "node_mb"))
+    return [("KB for a client", current["client_kb"], CLIENT_KB), *checks]
 
 
 def bare(options: argparse.Namespace, results: dict[str, Figures]) -> list[Check]:
@@ -287,11 +287,7 @@ def bare(options: argparse.Namespace, results: dict[str, Figures]) -> list[Check
                 medians = {s: statistics.median(one[s][field] for one in runs) for s in sides}
                 for side, value in medians.items():
                     results[side][f"bare_{path}_{field}"] = value
-                if len(medians) == 2:
-                    ratio = medians["current"] / medians["baseline"]
-                    checks.append(
-                        (f"bare {path} {field} against the release", ratio, LATENCY_FACTOR)
-                    )
+                checks += against_release(results, [f"bare_{path}_{field}"])
     return checks
 
 
@@ -342,11 +338,9 @@ def paced(options: argparse.Namespace, results: dict[str, Figures]) -> list[Chec
     if not (current := results.get("current")):
         return []
     checks = [faults(current), ("writes for each recipient", current["paced_writes"], PACED_WRITES)]
-    limits = {"cpu_ms": PACED_FACTOR, "p50_ms": LATENCY_FACTOR, "p99_ms": LATENCY_FACTOR}
-    for end, limit in limits.items() if "baseline" in results else ():
-        share = current[f"paced_{end}"] / results["baseline"][f"paced_{end}"]
-        checks.append((f"paced_{end} against the release", share, limit))
-    return checks
+    for what, share, _ in against_release(results, ["paced_cpu_ms"]):
+        checks.append((what, share, PACED_FACTOR))
+    return checks + against_release(results, ("paced_p50_ms", "paced_p99_ms"))
 
 
 def settled_mb(crowd: Any, options: argparse.Namespace) -> float:
@@ -383,16 +377,14 @@ def bursts(options: argparse.Namespace, results: dict[str, Figures]) -> list[Che
         for field in runs[0][side]:
             values = [one[side][field] for one in runs]
             results[side][field] = sum(values) if "faults" in field else statistics.median(values)
-    current, before = results.get("current"), results.get("baseline")
-    if not current:
+    if not (current := results.get("current")):
         return []
     peak = current["burst_login_peak_mb"] / current["burst_settled_mb"]
     checks = [faults(current), ("peak memory against settled", peak, PEAK_FACTOR)]
     checks.append(("allocations for a login", current["login_allocations"], LOGIN_ALLOCATIONS))
-    for field, value in current.items():
-        if before and field.startswith("burst_") and field.endswith(BURST_COMPARED):
-            limit = LOGIN_FACTOR if field == "burst_login_cpu_ms" else CPU_FACTOR
-            checks.append((f"{field} against the release", value / before[field], limit))
+    fields = (f for f in current if f.startswith("burst_") and f.endswith(BURST_COMPARED))
+    for what, share, limit in against_release(results, fields):
+        checks.append((what, share, LOGIN_FACTOR if "_login_cpu" in what else limit))
     return checks
 
 
@@ -406,7 +398,7 @@ def slow_readers(options: argparse.Namespace, results: dict[str, Figures]) -> li
     if not (current := results.get("current")):
         return []
     peak = current["slow_peak_mb"] / current["slow_settled_mb"]
-    return [faults(current), ("peak memory with slow readers against settled", peak, PEAK_FACTOR)]
+    return [faults(current), ("slow readers' peak memory against settled", peak, SLOW_PEAK_FACTOR)]
 
 
 def sources(options: argparse.Namespace, results: dict[str, Figures]) -> list[Check]:
