@@ -119,6 +119,7 @@ struct search_keeper {
     struct directory_index *index;
     struct wheel_timer timer;
     unsigned policy; /* peer_user_policy() at the last poll */
+    bool had_level;  /* LEVEL_PEER_POLICY at the last poll */
     bool is_closed;
 };
 
@@ -162,12 +163,13 @@ static void search_follow_setting(struct search_keeper *k)
     CLEANUP(arena_done) struct arena arena = {0};
     const struct statedb_view *view = replica_view(k->services->replica);
     const unsigned changed = peer_user_policy(view) ^ k->policy;
+    const bool had_level = k->had_level; /* the level may have risen after the change */
 
     k->policy ^= changed;
+    k->had_level = read_node_has_level(view, LEVEL_PEER_POLICY);
     if (changed & PEER_USER_OVERRIDES_VCARD)
         directory_index_invalidate(k->index);
-    if (!changed || read_node_has_level(view, LEVEL_PEER_POLICY) ||
-        !job_module_is_runner(k->services))
+    if (!changed || had_level || !job_module_is_runner(k->services))
         return;
     const struct read_peer_list peers = read_peer_all(view, &arena);
     for (size_t i = 0; i < peers.count; i++) {
