@@ -18,7 +18,8 @@ from provisioning import web_session
 from server import DOMAIN, ROOT, Server
 
 USERS = int(os.environ.get("PRESENCED_BENCH_USERS", "75000"))
-LIMIT_MS, GROWTH = 100, 2  # the targets
+LIMIT_MS, GROWTH = 20, 2  # the targets
+COUNTED = "users page"  # its total counts every user, so only LIMIT_MS applies
 REQUESTS = 50
 figures = {"users": USERS, "load_before": os.getloadavg()[0]}
 
@@ -56,7 +57,8 @@ def pages_and_searches():
     (ROOT / "build/bench").mkdir(parents=True, exist_ok=True)
     (ROOT / "build/bench/admin_api.json").write_text(json.dumps(figures, indent=2) + "\n")
     for name, took in figures[str(USERS)].items():
-        expect(took <= min(LIMIT_MS, GROWTH * figures[str(USERS // 10)][name]), name, took, "ms")
+        is_flat = name == COUNTED or took <= GROWTH * figures[str(USERS // 10)][name]
+        expect(took <= LIMIT_MS and is_flat, name, took, "ms")
 
 
 if __name__ == "__main__":
