@@ -176,4 +176,4 @@ def evict_files(node):
 
 def store_size(node):
     """Bytes of the state's table files. A restart first moves its write-ahead log into them."""
-    return sum(file.stat().st_size for file in table_files(node))
+    return machine.table_bytes(node)

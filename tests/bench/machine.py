@@ -4,6 +4,7 @@
 Servers run on the first core we may use, the load and this program on the second. Only
 processes that were started here are ever stopped.
 """
+import contextlib
 import os
 import resource
 import signal
@@ -142,6 +143,15 @@ def descendants(pids):
         found.append(pid)
         queue += parents.get(pid, [])
     return found
+
+
+def table_bytes(node):
+    """The size of the state's table files. A compaction can delete one while they are counted."""
+    total = 0
+    for path in (node.folder / "data/statedb").glob("*.sst"):
+        with contextlib.suppress(FileNotFoundError):
+            total += path.stat().st_size
+    return total
 
 
 def pss_kb(pids):

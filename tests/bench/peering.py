@@ -25,7 +25,7 @@ import load_run
 import occupant
 from cases import case, expect, wait_for
 from figures import FAULTS
-from machine import pss_kb, take_files
+from machine import pss_kb, table_bytes, take_files
 from peers import RelayedServer, add_peer, peer, peers_of, wait_drained, wait_state
 from people import sync
 from server import DOMAIN, ROOT, Server
@@ -170,10 +170,7 @@ def footprint(node):
     """Bytes of memory, and of the state on disk, after a restart has flushed it."""
     node.stop()
     node.start()
-    disk = sum(
-        f.stat().st_size for f in (node.folder / "data/statedb").iterdir() if f.suffix == ".sst"
-    )
-    return pss_kb([node.process.pid]) * 1024, disk
+    return pss_kb([node.process.pid]) * 1024, table_bytes(node)
 
 
 @case

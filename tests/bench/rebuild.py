@@ -4,7 +4,7 @@ what those who write meanwhile notice."""
 import threading
 import time
 
-from machine import Failed, pss_kb
+from machine import Failed, pss_kb, table_bytes
 from matrix import DAILY
 from nodes import Nodes
 
@@ -15,16 +15,11 @@ ROUND_S, FILL_LIMIT_S = 5, 300
 LOOK_S = 0.2
 
 
-def state_bytes(node):
-    """What the state takes on disk."""
-    return sum(path.stat().st_size for path in (node.folder / "data/statedb").rglob("*.sst"))
-
-
 def fill(nodes):
     end = time.monotonic() + FILL_LIMIT_S
-    while state_bytes(nodes.nodes[0]) < WANTED:
+    while table_bytes(nodes.nodes[0]) < WANTED:
         if time.monotonic() > end:
-            raise Failed(f"only {state_bytes(nodes.nodes[0]) >> 20} MB after {FILL_LIMIT_S} s")
+            raise Failed(f"only {table_bytes(nodes.nodes[0]) >> 20} MB after {FILL_LIMIT_S} s")
         nodes.load.run(nodes, "chat", {**DAILY, "users": USERS, "bytes": BYTES, "window": 4,
                                        "seconds": ROUND_S})
 
@@ -53,7 +48,7 @@ def measure(make_load):
     nodes = Nodes(2, make_load, USERS, limits=SHORT_LOG)
     try:
         fill(nodes)
-        size, peak = state_bytes(nodes.nodes[0]), Peak(nodes.nodes[0].process.pid)
+        size, peak = table_bytes(nodes.nodes[0]), Peak(nodes.nodes[0].process.pid)
         begun = time.monotonic()
         try:
             nodes.add()
