@@ -20,7 +20,6 @@ from jobs import document, ended
 from server import ROOT, Cluster
 
 VERBS = {"insert": "created", "update": "updated", "delete": "deleted"}
-SLOWDOWN_MAX = 1.1
 
 
 def job_rates(build: Path, users: int) -> list[float]:
@@ -64,11 +63,11 @@ def main() -> int:
     failed = False
     for number, verb in enumerate(VERBS):
         then, now = (statistics.median(each[number] for each in rounds[side]) for side in builds)
-        is_slow = then > SLOWDOWN_MAX * now
+        is_slow = then > regression.TOLERANCE * now
         failed |= is_slow
         print(
             f"{'not ok' if is_slow else 'ok'} {number + 1} - bulk {verb} has {now:.0f} rows/s, and "
-            f"takes {then / now:.2f} times as long as in {release}, at most {SLOWDOWN_MAX}"
+            f"takes {then / now:.2f} times as long as in {release}, at most {regression.TOLERANCE}"
         )
     print(f"1..{len(VERBS)}")
     return int(failed)

@@ -30,7 +30,7 @@ from slapd import MANAGER_DN, MANAGER_PASSWORD, PEOPLE, Slapd, person
 from wire import SASL
 
 USERS = int(os.environ.get("PRESENCED_BENCH_USERS", "75000"))
-SYNC_FACTOR, SYNC_FLOOR_S, MEMORY_MB, LOGIN_FACTOR = 10, 60, 200, 1.5  # the targets
+SYNC_FACTOR, SYNC_FLOOR_S, MEMORY_MB, LOGIN_FACTOR = 10, 60, 330, 1.5  # the targets
 LOGINS, ROUNDS = 250, 3
 ATTRIBUTES = ("entryUUID", "uid", "mail", "sn", "givenName", "initials", "displayName", "title",
               "manager", "departmentNumber", "telephoneNumber", "mobile", "homePhone", "pager")

@@ -20,6 +20,7 @@ from pathlib import Path
 from typing import Any
 
 import machine
+import regression
 import workday
 from server import ADMIN_PORT, DOMAIN
 from under_test import ROOT
@@ -114,7 +115,7 @@ def main() -> int:
     (ROOT / "build/bench/presence_api.json").write_text(figures + "\n")
     checks = [
         ("CPU without readers against the release",
-         statistics.median(without) / statistics.median(release), 1),
+         statistics.median(without) / statistics.median(release), regression.TOLERANCE),
         ("CPU with readers against none",
          statistics.median(followed) / statistics.median(without), CPU_FACTOR),
         (f"time for {options.users} users against one", many_ms / one_ms, TIME_FACTOR),

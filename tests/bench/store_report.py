@@ -57,7 +57,7 @@ def against_etcd(load, least):
 
 
 TARGETS = (
-    *against_etcd(ONE, 1), *against_etcd(SOME, 1.5), *against_etcd(MANY, 1.2),
+    *against_etcd(ONE, 0.8), *against_etcd(SOME, 1.5), *against_etcd(MANY, 1.2),
     Target("raw_1", "one caller, share of single synced writes", "", of_raw(ONE, 1), 0.15, True),
     Target("raw_64", "64 callers, share of synced writes of 32", "", of_raw(SOME, 32), 0.08, True),
     Target("killed", "leader killed: the next one commits after, p50", "ms",

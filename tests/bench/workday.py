@@ -37,7 +37,6 @@ GROUP = 101  # everybody has 100 contacts
 OPERATIONS = ("login", "joins", "status", "chat", "room")
 CLIENT_KB = 40
 BYSTANDERS = WALLS = 100
-WALL_FACTORS = {"current": 1.03, "walled": 1.15}
 BURST_FIELDS = ("seconds", "each", "cpu_ms", "p50_ms", "p99_ms", "max_ms", "peak_mb", "faults")
 BURST_COMPARED = ("_seconds", "_cpu_ms", "_p50_ms", "_p99_ms", "_mb")
 LOGIN_FACTOR = 1.0
@@ -181,8 +180,8 @@ def walls(options: argparse.Namespace, results: dict[str, Figures]) -> list[Chec
             results.setdefault(side, {})[field] = statistics.median(one[field] for one in runs)
     return [
         (f"{cpu} of {side} against the release", results[side][cpu] / results["baseline"][cpu],
-         most)
-        for side, most in WALL_FACTORS.items()
+         regression.TOLERANCE)
+        for side in ("current", "walled")
         for cpu in (f"{name}_cpu_us" for name in OPERATIONS)
     ]
 
