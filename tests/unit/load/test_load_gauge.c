@@ -50,6 +50,8 @@ static void children_count(void **state)
     const uint64_t begin_us = before.user_us + before.sys_us;
     assert_true(during.user_us + during.sys_us >= begin_us + least_us);
     assert_true(after.user_us + after.sys_us >= begin_us + least_us);
+    assert_true(during.cpu_us >= before.cpu_us + SPIN_US);
+    assert_true(after.cpu_us >= before.cpu_us + least_us);
     assert_true(before.pss_kb > 0);
     assert_true(during.pss_kb >= before.pss_kb + MEMORY / 1024 / 2);
     assert_true(after.pss_kb < during.pss_kb);
@@ -58,9 +60,9 @@ static void children_count(void **state)
 static void nobody_is_nothing(void **state)
 {
     (void)state;
-    struct load_gauge gauge = {1, 1, 1, 1};
+    struct load_gauge gauge = {1, 1, 1, 1, 1};
     load_gauge_read(NULL, 0, &gauge);
-    assert_int_equal(gauge.user_us + gauge.sys_us + gauge.pss_kb, 0);
+    assert_int_equal(gauge.cpu_us + gauge.user_us + gauge.sys_us + gauge.pss_kb, 0);
     const int pid = INT32_MAX;
     load_gauge_read(&pid, 1, &gauge);
     assert_int_equal(gauge.pss_kb, 0);
