@@ -144,6 +144,9 @@ def a_backup_restores_messages_and_uploads():
     node = made.nodes[0]
     Writer(node, "alice", 100, padding=" plain words").finish()
     add_uploads(700_000, 256 * 1024 - 256, 1, *[3000] * 15)
+    for _ in range(10):  # a file's random ID chooses the node of its second copy
+        if any(len(stored(n)) == len(files) for n in made.nodes):
+            add_uploads(3000, 3000, 3000)
     expect(all(len(stored(n)) < len(files) for n in made.nodes), "one node has every file")
     with schedule("nightly", "--keep-count", 2) as target:
         first = take(node)
