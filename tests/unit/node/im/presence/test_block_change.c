@@ -132,7 +132,9 @@ static void the_end_of_a_subscription_passes_a_list_that_it_triggers(void **stat
     struct test *t = *state;
     deny(&t->a, STORE__PRIVACY_ITEM__TYPE__SUBSCRIPTION, "from", READ_PRIVACY_PRESENCE_IN);
     imclient_show(&t->a, PRESENCE_UNSUBSCRIBE, 0, BOB);
-    expect(&t->a, "P " BOB " unavailable");
+    /* If Bob's node applies the change first, his resource's unavailable presence precedes. */
+    imclient_await(&t->a, "P " BOB " unavailable");
+    assert_int_equal(imclient_times(&t->a, "P " BOB "/y available 0"), 1);
     imclient_show(&t->a, PRESENCE_UNSUBSCRIBED, 0, BOB);
     imclient_await(&t->b, "P " ALICE "/x unavailable");
 }
