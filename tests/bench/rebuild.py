@@ -1,27 +1,32 @@
 # SPDX-License-Identifier: Apache-2.0
 """A gigabyte of state for a node that has none: how long until it is a member like the others, and
 what those who write meanwhile notice."""
+import base64
+import os
 import threading
 import time
 
+from clusterwork import Writer
 from machine import Failed, pss_kb, table_bytes
-from matrix import DAILY
 from nodes import Nodes
 
 WANTED = 1 << 30
-USERS, BYTES = 40, 60000  # long messages, kept in the archive
+USERS, BYTES = 40, 48 << 10  # long messages that do not compress
 SHORT_LOG = "  log_entries: 1000\n"  # else it would hold all of these, and there were no copy
-ROUND_S, FILL_LIMIT_S = 5, 300
+ROUND_MESSAGES, FILL_LIMIT_S = 2000, 300
 LOOK_S = 0.2
 
 
 def fill(nodes):
+    node = nodes.nodes[0]
+    node.add_users("alice", "bob")
+    node.ctl("setting", "set", "inbox.max", "1000000")
+    padding = base64.b64encode(os.urandom(BYTES)).decode()
     end = time.monotonic() + FILL_LIMIT_S
     while table_bytes(nodes.nodes[0]) < WANTED:
         if time.monotonic() > end:
             raise Failed(f"only {table_bytes(nodes.nodes[0]) >> 20} MB after {FILL_LIMIT_S} s")
-        nodes.load.run(nodes, "chat", {**DAILY, "users": USERS, "bytes": BYTES, "window": 4,
-                                       "seconds": ROUND_S})
+        Writer(node, "alice", ROUND_MESSAGES, to="bob", padding=padding).finish(FILL_LIMIT_S)
 
 
 class Peak:
