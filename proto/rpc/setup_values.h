@@ -186,6 +186,13 @@ static const struct setup_value setup_values_recommended_rows[] = {
      "true",
      "recommended.handover",
      "a pair without a witness has no quorum while one node is stopped"},
+    /* A client without stream management [loses no message](../reference/protocol/rules.md)
+     * while archiving is off */
+    {.setting = "xmpp.client_ping",
+     "true",
+     "recommended.client_ping",
+     "a client without stream management can lose a message that is not archived",
+     .is_for_im = true},
     /* A [component](../reference/protocol/components.md) that reconnects receives its
      * unacknowledged messages again */
     {.setting = "xmpp.component_ping",

@@ -77,6 +77,13 @@ int read_archive_find(const struct statedb_view *view, struct span user, uint64_
 int read_archive_find_shown(const struct statedb_view *view, struct span user, uint64_t index,
                             struct read_archive_position *ret_position);
 
+static inline bool read_archive_shows(const struct statedb_view *view, struct span user,
+                                      uint64_t index)
+{
+    struct read_archive_position position;
+    return read_archive_find_shown(view, user, index, &position) == 1;
+}
+
 static inline int read_archive_has(const struct statedb_view *view, struct span user,
                                    uint64_t index)
 {

@@ -91,6 +91,20 @@ def chat():
 
 
 @case
+def unarchived_messages_arrive_once():
+    """The listener has no stream management, so it must answer the server's ping."""
+    server().add_users("dave")
+    server().ctl("archive", "keep", "off", "dave")
+    listener = Listener("dave")
+    text = f"only copy {uuid.uuid4()}"
+    expect(say("alice", "dave", text).returncode == 0, "not sent")
+    listener.wait(text)
+    cases.wait_for("its end in the inbox", lambda: "waiting in the inbox" not in
+                   server().ctl("trace", "dave").stdout)
+    listener.close()
+
+
+@case
 def upload():
     """The other gets the address of the file, and the file."""
     web = f"https://{server().address}:5443"

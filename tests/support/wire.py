@@ -4,6 +4,7 @@ the wire, and when: crashes, acknowledgement counts, hostile bytes. It knows not
 the test did not tell it; real clients are in tests/interop.
 """
 import base64
+import contextlib
 import socket
 import ssl
 import uuid
@@ -84,7 +85,9 @@ class Wire:
 
     def event(self, limit_s=LIMIT_S):
         """Next ("open"|"element"|"close", element); raises Ended, socket.timeout."""
-        while not self.queue:
+        while not self.queue or self.confirms_delivery():
+            if self.queue:
+                continue
             if self.is_over:
                 raise Ended()
             try:
@@ -95,6 +98,16 @@ class Wire:
         if kind == "element" and self.is_counting and element.tag in STANZAS:
             self.received += 1
         return kind, element
+
+    def confirms_delivery(self):
+        """Answers the ping of xmpp.client_ping if it is next, and takes it from the queue."""
+        element = self.queue[0][1]
+        if element is None or element.get("id") != "confirm-delivery":
+            return False
+        self.queue.pop(0)
+        with contextlib.suppress(OSError):
+            self.send(f"<iq type='result' id='confirm-delivery' to='{element.get('from')}'/>")
+        return True
 
     def next(self, limit_s=LIMIT_S):
         kind, element = self.event(limit_s)

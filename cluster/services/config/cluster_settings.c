@@ -59,6 +59,9 @@ static const struct settings_key keys[] = {
                  "1000000",
                  "Stanzas queued for a client that does not read: presence, IQ results, "
                  "events. Messages wait in the inbox."),
+    SETTINGS_BOOL(struct cluster_settings, pings_clients, "xmpp.client_ping", "false",
+                  "Whether a message that is not archived is kept until a client without "
+                  "stream management has answered a later ping."),
     SETTINGS_BOOL(struct cluster_settings, pings_components, "xmpp.component_ping", "false",
                   "Whether stored messages for an external component are kept until it has "
                   "answered a later ping."),

@@ -120,6 +120,7 @@ struct cluster_settings {
     uint64_t unread_max;     /* xmpp.unread_max, bytes */
     uint32_t unread_stanzas; /* xmpp.unread_stanzas */
     uint64_t component_rate; /* xmpp.component_rate, bytes per second */
+    bool pings_clients;      /* xmpp.client_ping */
     bool pings_components;   /* xmpp.component_ping */
     uint64_t bosh_wait_ms;   /* xmpp.bosh_wait */
     uint32_t recipients_per_second;

@@ -11,18 +11,15 @@
 #include "node/im/stream/progress.h"
 #include "node/im/stream/session_output.h"
 #include "replication/read/read.h"
+#include "replication/read/read_archive.h"
 #include "replication/read/read_room.h"
 
 /* M6: a message that the client fetched from the archive before its initial presence counts as
- * delivered. */
+ * delivered. Its class does not tell whether this user's archive has it. */
 static bool inbox_is_read(const struct session *s, uint64_t index)
 {
-    if (index > s->queried_to)
-        return false;
-    READ_OWNED Store__MessageRow *row = NULL;
-    if (read_message(im_view(s->worker->im), index, &row) < 1)
-        return false;
-    return row->class_ == STORE__MESSAGE_CLASS__KEEP;
+    return index <= s->queried_to &&
+           read_archive_shows(im_view(s->worker->im), user_name(s->user), index);
 }
 
 /* Whether the row is queued for this session, or for another session with a connected client. A

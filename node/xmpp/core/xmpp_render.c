@@ -24,6 +24,7 @@
 #include "proto/xmpp/im/blocking_stanza.h"
 #include "proto/xmpp/im/carbons.h"
 #include "proto/xmpp/im/roster_stanza.h"
+#include "replication/read/read_archive.h"
 #include "replication/read/read_archive_id.h"
 #include "replication/read/read_cursor.h"
 #include "replication/read/read_wall.h"
@@ -141,9 +142,25 @@ struct xml_node *xmpp_render_stored(struct arena *arena, const struct packet *p,
                                     struct span owner, uint64_t tag)
 {
     struct xml_node *n = xmpp_render_plain(arena, p, p->from);
-    /* Clients continue an archive query after the last ID, so it must be in the archive. */
     if (p->index && !p->refusal && p->class != PACKET_QUEUE)
         stanza_id_add(arena, n, owner, read_archive_id_text(arena, tag, p->index));
+    return n;
+}
+
+void xmpp_render_archive_id(struct arena *arena, const struct xmpp_session *f,
+                            const struct packet *p, struct xml_node *n)
+{
+    const struct span owner = span_text(f->user);
+    if (p->index && !p->refusal && p->class != PACKET_QUEUE &&
+        read_archive_shows(im_view(f->im), owner, p->index))
+        stanza_id_add(arena, n, owner, read_archive_id_text(arena, f->archive_tag, p->index));
+}
+
+static struct xml_node *render_delivered(struct arena *arena, const struct xmpp_session *f,
+                                         const struct packet *p)
+{
+    struct xml_node *n = xmpp_render_plain(arena, p, p->from);
+    xmpp_render_archive_id(arena, f, p, n);
     return n;
 }
 
@@ -242,9 +259,8 @@ void xmpp_render_packet(void *arg, const struct packet *p, enum packet_wrap wrap
                          : is_of_room ? muc_render(&arena, f, p, &kind)
                          : p->kind == PACKET_EVENT
                              ? xmpp_render_event(&arena, p, session_info_address(f->session))
-                         : p->kind == PACKET_ANNOUNCEMENT
-                             ? render_announcement(&arena, f, p)
-                             : xmpp_render_stored(&arena, p, owner, f->archive_tag);
+                         : p->kind == PACKET_ANNOUNCEMENT ? render_announcement(&arena, f, p)
+                                                          : render_delivered(&arena, f, p);
 
     metric_add(f->metrics->stanzas[kind][XMPP_METRICS_OUT], 1);
     if (p->index && !is_delayed && !packet_is_presence(p))

@@ -14,6 +14,7 @@
 #include "proto/xmpp/core/stanza_error.h"
 
 struct strbuf;
+struct xmpp_session;
 
 void xmpp_render_packet(void *arg, const struct packet *p, enum packet_wrap wrap,
                         bool is_delayed, struct strbuf *out);
@@ -40,6 +41,11 @@ enum packet_kind xmpp_render_kind_of(const struct stanza *stanza);
  * read_archive_id_tag(). */
 struct xml_node *xmpp_render_stored(struct arena *arena, const struct packet *p,
                                     struct span owner, uint64_t tag);
+
+/* Adds the stanza-id to a delivered message if the user's archive has the message. Clients
+ * continue an archive query after that ID, and rely on finding the message there. */
+void xmpp_render_archive_id(struct arena *arena, const struct xmpp_session *f,
+                            const struct packet *p, struct xml_node *n);
 
 /* Looks up a condition by its name (RFC 6120, 8.3.3); undefined-condition if unknown. */
 enum stanza_error_condition xmpp_render_condition(const char *name);

@@ -63,14 +63,17 @@ struct session_request;
 struct upload_config;
 struct xmpp_metrics;
 
-/* Acknowledgements of one stream (XEP-0198). */
+/* Acknowledgements of one stream: by XEP-0198, or else by TCP and pings (xmpp_sm.h). */
 struct xmpp_flow {
     bool is_on;
     bool is_resumable;
-    uint64_t counted; /* inbound stanzas of the session */
-    bool is_ack_owed; /* the last reply to the client's <r/> did not cover everything */
-    bool is_asked;    /* our <r/> is unanswered */
-    bool is_ask_soon; /* `ask` was set for a stanza that needs its acknowledgement */
+    uint64_t counted;     /* inbound stanzas of the session */
+    bool is_ack_owed;     /* the last reply to the client's <r/> did not cover everything */
+    bool is_asked;        /* our <r/> or ping is unanswered */
+    bool needs_ping;      /* for a message that no ping has followed yet */
+    bool is_ask_soon;     /* `ask` was set for a stanza that needs its acknowledgement */
+    uint64_t pinged_seq;  /* the last stanza before the unanswered ping */
+    uint64_t drained_seq; /* the last stanza that TCP has acknowledged */
     struct wheel_timer answer; /* deadline for answering the client's <r/> */
     struct wheel_timer ask;    /* our <r/> is due, or its answer is overdue */
 };

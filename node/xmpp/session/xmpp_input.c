@@ -225,6 +225,7 @@ static void input_iq(struct input_stanza *in)
     if (!is_request) { /* a reply to our push, ping or caps query */
         xmpp_caps_answered(in->xmpp, in->arena, &in->stanza);
         session_handled(in->xmpp->session, in->n);
+        xmpp_sm_answered(in->xmpp, in->stanza.id);
         return;
     }
     struct xmpp_iq iq = input_request(in);

@@ -192,6 +192,8 @@ static void xmpp_session_gone(void *arg, bool is_orderly)
     struct xmpp_session *f = arg;
     if (f->request)
         session_request_cancel(STEAL(f->request));
+    if (is_orderly && !f->is_gone)
+        xmpp_sm_closed(f);
     f->is_gone = true;
     f->is_orderly = is_orderly;
     f->logout.run = xmpp_session_log_out;
@@ -216,6 +218,14 @@ static void xmpp_session_released(struct xmpp_session *f)
 }
 
 /* ---- Output ------------------------------------------------------------------------------ */
+
+static void xmpp_session_render(void *arg, const struct packet *p, enum packet_wrap wrap,
+                                bool is_delayed, struct strbuf *out)
+{
+    if (wrap != PACKET_WRAP_CARBON_SENT) /* a received carbon confirms the message too */
+        xmpp_sm_will_write(arg, p);
+    xmpp_render_packet(arg, p, wrap, is_delayed, out);
+}
 
 static void xmpp_session_write(void *arg, uint64_t seq, struct span wire)
 {
@@ -254,7 +264,7 @@ static void xmpp_session_published(void *arg, struct span node)
 
 static const struct frontend xmpp_session_table = {
     .describe = xmpp_session_describe,
-    .render_packet = xmpp_render_packet,
+    .render_packet = xmpp_session_render,
     .render_event = xmpp_render_shared_event,
     .render_presence = xmpp_render_presence,
     .render_roster_item = xmpp_render_roster_item,
@@ -504,9 +514,7 @@ static void xmpp_session_element(void *arg, struct arena *arena, struct xml_node
 
 static void xmpp_session_drained(void *arg, uint64_t seq)
 {
-    const struct xmpp_session *f = arg;
-    if (f->session && !f->flow.is_on)
-        session_delivered(f->session, seq);
+    xmpp_sm_drained(arg, seq);
 }
 
 /* ---- Startup ----------------------------------------------------------------------------- */

@@ -6,6 +6,8 @@
 #include "base/util/arena.h"
 #include "base/util/cleanup.h"
 #include "node/im/core/im.h"
+#include "node/im/core/packet.h"
+#include "node/im/message/early_delivery.h"
 #include "node/im/session/session.h"
 #include "node/xmpp/core/stream_channel.h"
 #include "node/xmpp/core/xmpp_metrics.h"
@@ -15,6 +17,9 @@
 #include "proto/xmpp/core/xmpp_ns.h"
 #include "proto/xmpp/ext/entity_query.h"
 #include "proto/xmpp/stream/sm_stanza.h"
+#include "replication/read/read_archive.h"
+
+#define FLOW_PING_ID "confirm-delivery"
 
 static void flow_set(const struct xmpp_session *f, struct wheel_timer *timer, uint64_t in_ms)
 {
@@ -25,6 +30,75 @@ static void flow_set(const struct xmpp_session *f, struct wheel_timer *timer, ui
 static void flow_cancel(const struct xmpp_session *f, struct wheel_timer *timer)
 {
     wheel_cancel(loop_wheel(im_worker_loop(f->worker)), timer);
+}
+
+static void flow_render_ping(const struct xmpp_session *f, struct span id, struct strbuf *out)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    struct xml_node *iq =
+        stanza_new(&arena, STANZA_IQ, STANZA_GET, routing_domain(span_text(f->user)),
+                   session_info_address(f->session), id);
+    xml_node_add(iq, entity_query_ping(&arena));
+    xml_writer_node(out, iq, SPAN(XMPP_NS_CLIENT));
+}
+
+/* ---- Confirming without stream management ------------------------------------------------ */
+
+/* Whether the message may be lost if it leaves the inbox unread. */
+static bool flow_is_only_copy(const struct xmpp_session *f, const struct packet *p)
+{
+    if (p->kind > PACKET_CHAT || p->has_no_content)
+        return false;
+    return early_delivery_is(p) ||
+           (p->index && !read_archive_shows(im_view(f->im), span_text(f->user), p->index));
+}
+
+void xmpp_sm_will_write(struct xmpp_session *f, const struct packet *p)
+{
+    if (!f->flow.is_on && !f->flow.needs_ping && im_worker_settings(f->worker)->pings_clients)
+        f->flow.needs_ping = flow_is_only_copy(f, p);
+}
+
+/* The ping bypasses the session's queue, which may be waiting for its answer. */
+static void flow_ping(struct xmpp_session *f)
+{
+    CLEANUP(strbuf_done) struct strbuf out = {0};
+
+    if (!f->session || !f->flow.needs_ping || f->flow.is_asked)
+        return;
+    flow_render_ping(f, SPAN(FLOW_PING_ID), &out);
+    stream_channel_write(f->channel, 0, strbuf_span(&out));
+    f->flow.needs_ping = false;
+    f->flow.is_asked = true;
+    f->flow.pinged_seq = session_sent(f->session);
+    flow_set(f, &f->flow.ask, im_worker_settings(f->worker)->answer_within_ms);
+}
+
+void xmpp_sm_drained(struct xmpp_session *f, uint64_t seq)
+{
+    f->flow.drained_seq = seq;
+    if (f->session && !f->flow.is_on && !f->flow.is_asked)
+        session_delivered(f->session, seq);
+}
+
+void xmpp_sm_answered(struct xmpp_session *f, struct span id)
+{
+    if (!f->session || f->flow.is_on || !f->flow.is_asked ||
+        !span_equal(id, SPAN(FLOW_PING_ID)))
+        return;
+    const bool is_all = !f->flow.needs_ping && f->flow.drained_seq > f->flow.pinged_seq;
+    const uint64_t seq = is_all ? f->flow.drained_seq : f->flow.pinged_seq;
+
+    f->flow.is_asked = false;
+    flow_cancel(f, &f->flow.ask);
+    flow_ping(f);
+    session_delivered(f->session, seq);
+}
+
+void xmpp_sm_closed(struct xmpp_session *f)
+{
+    if (f->session && !f->flow.is_on && f->flow.is_asked)
+        session_delivered(f->session, f->flow.drained_seq);
 }
 
 /* ---- Sending acknowledgements ------------------------------------------------------------ */
@@ -136,9 +210,11 @@ static void flow_ask_later(struct xmpp_session *f)
 
 void xmpp_sm_wrote(struct xmpp_session *f)
 {
-    if (!f->flow.is_on || f->flow.is_asked || !f->session)
+    if (f->flow.is_asked || !f->session)
         return;
-    if (session_unacked(f->session) >= XMPP_SM_ASK_COUNT)
+    if (!f->flow.is_on)
+        flow_ping(f);
+    else if (session_unacked(f->session) >= XMPP_SM_ASK_COUNT)
         flow_ask(f);
     else
         flow_ask_later(f);
@@ -170,7 +246,6 @@ void xmpp_sm_input_received(struct xmpp_session *f)
 static void flow_silence_due(struct wheel_timer *timer, void *arg)
 {
     struct xmpp_session *f = arg;
-    CLEANUP(arena_done) struct arena arena = {0};
     CLEANUP(strbuf_done) struct strbuf out = {0};
     (void)timer;
 
@@ -182,11 +257,7 @@ static void flow_silence_due(struct wheel_timer *timer, void *arg)
             flow_ask(f);
         return;
     }
-    struct xml_node *iq =
-        stanza_new(&arena, STANZA_IQ, STANZA_GET, routing_domain(span_text(f->user)),
-                   session_info_address(f->session), SPAN("alive"));
-    xml_node_add(iq, entity_query_ping(&arena));
-    xml_writer_node(&out, iq, SPAN(XMPP_NS_CLIENT));
+    flow_render_ping(f, SPAN("alive"), &out);
     session_write(f->session, strbuf_span(&out));
 }
 
@@ -210,6 +281,8 @@ void xmpp_sm_stop(struct xmpp_session *f)
 
 void xmpp_sm_start(struct xmpp_session *f, bool is_resumable, uint64_t h)
 {
+    flow_cancel(f, &f->flow.ask); /* the first <a/> covers what a ping would confirm */
+    f->flow.is_asked = f->flow.needs_ping = false;
     f->flow.is_on = true;
     f->flow.is_resumable = is_resumable;
     f->flow.counted = h;

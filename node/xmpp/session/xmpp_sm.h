@@ -8,12 +8,19 @@
  * within SESSION_ACK_DELAY_MS after any other, or sooner if many accumulate. Without an answer
  * within xmpp.answer_within, the stream is considered dead and the session is detached.
  *
+ * Without stream management, TCP's acknowledgement confirms a stanza. But it may come from a
+ * proxy. So with xmpp.client_ping, a ping follows a message that the user's archive lacks, and
+ * takes the place of <r/>. The client's answer, or the end of its stream, confirms the message.
+ *
  * Threads: the user's worker. */
 #pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "base/util/span.h"
+
+struct packet;
 struct xmpp_session;
 
 enum {
@@ -42,3 +49,9 @@ void xmpp_sm_request_ack(void *arg);
 /* An `<r/>` is queued behind other stanzas. It is answered in time even if they take longer. */
 void xmpp_sm_request_queued(struct xmpp_session *f);
 void xmpp_sm_acked(struct xmpp_session *f, uint32_t h); /* <a h='…'/> */
+
+/* Without stream management. */
+void xmpp_sm_will_write(struct xmpp_session *f, const struct packet *p);
+void xmpp_sm_drained(struct xmpp_session *f, uint64_t seq);    /* TCP has acknowledged it */
+void xmpp_sm_answered(struct xmpp_session *f, struct span id); /* an IQ result or error */
+void xmpp_sm_closed(struct xmpp_session *f); /* the client has ended its stream */

@@ -104,18 +104,16 @@ static const struct packet_case packet_cases[] = {
      PACKET_WRAP_NONE,
      false,
      "<iq " TO_ALICE " type='error'><error type='cancel'/></iq>"},
-    {"archived: has a stanza-id",
+    {"stored, but not in the archive: no stanza-id",
      {.kind = PACKET_CHAT, .body = TEXT("<body>b</body>"), .index = 7},
      PACKET_WRAP_NONE,
      false,
-     "<message " TO_ALICE " type='chat'><body>b</body>"
-     "<stanza-id xmlns='urn:xmpp:sid:0' by='" ALICE "' id='7'/></message>"},
-    {"archived and delayed: has a timestamp",
+     "<message " TO_ALICE " type='chat'><body>b</body></message>"},
+    {"delayed: has a timestamp",
      {.kind = PACKET_CHAT, .body = TEXT(""), .index = UINT64_MAX, .stamp_us = 1000000},
      PACKET_WRAP_NONE,
      true,
      "<message " TO_ALICE " type='chat'>"
-     "<stanza-id xmlns='urn:xmpp:sid:0' by='" ALICE "' id='18446744073709551615'/>"
      "<delay xmlns='urn:xmpp:delay' from='" IMWORLD_DOMAIN
      "' stamp='1970-01-01T00:00:01Z'/></message>"},
     {"carbon, received",

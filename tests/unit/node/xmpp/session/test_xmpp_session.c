@@ -247,6 +247,24 @@ static void bind2_skips_archived_offline_messages(void **state)
     xmppclient_wants(&a, "<sent xmlns='urn:xmpp:carbons:2'>");
 }
 
+static void bind2_gets_offline_messages_while_archiving_is_off(void **state)
+{
+    (void)state;
+    world.settings.has_archive = false;
+    imworld_set(&world, "archive.enabled", "false");
+    xmppclient_sign_in(&b, &world, "bob", "y");
+    xmppclient_send(&b, "<message type='chat' to='alice@" IMWORLD_DOMAIN
+                        "'><body>only copy</body></message>");
+    xmppclient_settle(&b);
+
+    xmppclient_open(&a, &world, "alice");
+    stream_channel_bind(a.channel, SPAN("t/1"), STREAM_CHANNEL_OPTION_BIND2);
+    IMWORLD_UNTIL(&world, a.answer_count > 0);
+    xmppclient_send(&a, "<presence/>");
+    xmppclient_wants(&a, "<body>only copy</body>");
+    assert_null(strstr(a.wire.data, "stanza-id"));
+}
+
 static void bind2_gets_the_messages_of_a_lost_session(void **state)
 {
     char id[40];
@@ -289,6 +307,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(closing_a_stream_ends_its_session, xmpp_session_setup,
                                         xmpp_session_teardown),
         cmocka_unit_test_setup_teardown(bind2_skips_archived_offline_messages,
+                                        xmpp_session_setup, xmpp_session_teardown),
+        cmocka_unit_test_setup_teardown(bind2_gets_offline_messages_while_archiving_is_off,
                                         xmpp_session_setup, xmpp_session_teardown),
         cmocka_unit_test_setup_teardown(chat_states_wait_for_an_inactive_client,
                                         xmpp_session_setup, xmpp_session_teardown),

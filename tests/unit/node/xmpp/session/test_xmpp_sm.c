@@ -317,6 +317,140 @@ static void a_missing_ack_detaches_the_session(void **state)
     xmppclient_wants(&b, "id='p'"); /* the unacknowledged result is resent */
 }
 
+/* ---- Confirmation by ping ---------------------------------------------------------------- */
+
+#define CONFIRM "id='confirm-delivery' type='get'><ping xmlns='urn:xmpp:ping'/>"
+
+static void use_pings(bool has_archive)
+{
+    world.settings.pings_clients = true;
+    world.settings.has_archive = has_archive;
+    imworld_set(&world, "xmpp.client_ping", "true");
+    xmppclient_sign_in(&b, &world, "bob", "y");
+}
+
+/* TCP acknowledges the message, as a proxy does. */
+static void receive(const char *body)
+{
+    CLEANUP(strbuf_done) struct strbuf message = {0};
+    strbuf_printf(&message, "<message type='chat' to='" ALICE "'><body>%s</body></message>",
+                  body);
+    xmppclient_send(&b, message.data);
+    xmppclient_wants(&a, body);
+    stream_channel_drained(a.channel, a.seq);
+    arrive();
+}
+
+/* Leaves in a.wire everything that the next session gets from the inbox. */
+static void log_in_again(bool is_orderly)
+{
+    xmppclient_leave(&a, is_orderly);
+    xmppclient_done(&a);
+    xmppclient_sign_in(&a, &world, "alice", "z");
+    receive("fence");
+}
+
+static void only_an_answered_ping_confirms_an_unarchived_message(void **state)
+{
+    (void)state;
+    use_pings(false);
+    receive("first");
+    xmppclient_wants(&a, CONFIRM);
+    receive("second");
+    xmppclient_lacks(&a, CONFIRM);
+    xmppclient_send(&a, "<iq type='result' id='confirm-delivery'/>");
+    xmppclient_wants(&a, CONFIRM);
+    xmppclient_send(&a, "<iq type='result' id='other'/>");
+    log_in_again(false);
+    assert_int_equal(times_written("<body>first<"), 0);
+    assert_int_equal(times_written("<body>second<"), 1);
+}
+
+/* Its confirmation would take the message from the inbox. */
+static void a_ping_follows_a_received_carbon(void **state)
+{
+    struct xmppclient phone;
+    (void)state;
+    use_pings(false);
+    xmppclient_sign_in(&phone, &world, "alice", "phone");
+    xmppclient_send(&a, "<iq type='set' id='c'><enable xmlns='urn:xmpp:carbons:2'/></iq>");
+    xmppclient_wants(&a, "id='c'");
+    xmppclient_send(&b, "<message type='chat' to='" ALICE "/phone'><body>m</body></message>");
+    xmppclient_wants(&a, "<received xmlns='urn:xmpp:carbons:2'>");
+    xmppclient_wants(&a, CONFIRM);
+    xmppclient_done(&phone);
+}
+
+static void an_error_answers_the_ping(void **state)
+{
+    (void)state;
+    use_pings(false);
+    receive("first");
+    xmppclient_wants(&a, CONFIRM);
+    xmppclient_send(&a,
+                    "<iq type='error' id='confirm-delivery'><error type='cancel'><service-"
+                    "unavailable xmlns='urn:ietf:params:xml:ns:xmpp-stanzas'/></error></iq>");
+    pass(OVERDUE_MS);
+    assert_false(a.is_shut);
+    log_in_again(false);
+    assert_int_equal(times_written("<body>first<"), 0);
+}
+
+static void the_end_of_the_stream_confirms_without_an_answer(void **state)
+{
+    (void)state;
+    use_pings(false);
+    receive("first");
+    log_in_again(true);
+    assert_int_equal(times_written("<body>first<"), 0);
+}
+
+static void an_unanswered_ping_ends_the_session(void **state)
+{
+    (void)state;
+    use_pings(false);
+    receive("first");
+    pass(OVERDUE_MS);
+    xmppclient_wants(&a, "<connection-timeout ");
+    log_in_again(true);
+    assert_int_equal(times_written("<body>first<"), 1);
+}
+
+static void stream_management_replaces_the_ping(void **state)
+{
+    (void)state;
+    use_pings(false);
+    receive("first");
+    enable();
+    pass(XMPP_SM_ASK_MS);
+    xmppclient_send(&a, "<a " SM " h='0'/>");
+    pass(OVERDUE_MS);
+    assert_false(a.is_shut);
+    receive("second");
+    xmppclient_lacks(&a, CONFIRM);
+}
+
+static void no_ping_follows_an_archived_message(void **state)
+{
+    (void)state;
+    use_pings(true);
+    receive("first");
+    xmppclient_wants(&a, "<stanza-id xmlns='urn:xmpp:sid:0' by='" ALICE "'");
+    assert_int_equal(times_written(CONFIRM), 0);
+    log_in_again(false);
+    assert_int_equal(times_written("<body>first<"), 0);
+}
+
+static void no_ping_follows_by_default(void **state)
+{
+    (void)state;
+    world.settings.has_archive = false;
+    imworld_set(&world, "archive.enabled", "false");
+    xmppclient_sign_in(&b, &world, "bob", "y");
+    receive("first");
+    assert_int_equal(times_written(CONFIRM), 0);
+}
+
 /* ---- Keepalive --------------------------------------------------------------------------- */
 
 static void a_silent_client_is_pinged(void **state)
@@ -363,6 +497,14 @@ int main(void)
         ROW(a_message_does_not_wait_for_the_late_request),
         ROW(an_ack_is_requested_when_the_window_reopens),
         ROW(a_missing_ack_detaches_the_session),
+        ROW(only_an_answered_ping_confirms_an_unarchived_message),
+        ROW(a_ping_follows_a_received_carbon),
+        ROW(an_error_answers_the_ping),
+        ROW(the_end_of_the_stream_confirms_without_an_answer),
+        ROW(an_unanswered_ping_ends_the_session),
+        ROW(stream_management_replaces_the_ping),
+        ROW(no_ping_follows_an_archived_message),
+        ROW(no_ping_follows_by_default),
         ROW(a_silent_client_is_pinged),
         ROW(a_silent_client_with_acks_gets_an_ack_request),
     };
