@@ -80,12 +80,15 @@ def filled(options, side, times=1, limits=""):
 
 
 def part_size(options):
-    plain, answered = {}, {}
+    """The newest messages are less compacted, so receipts are compared with an equal addition."""
+    plain = {}
     for side in (PREVIOUS, CURRENT):
         with filled(options, side) as site:
             plain[side] = site.costs
-            answered[side] = site.fill(options.messages // 10, receipts="on")
-        each = {key: (answered[side][key] - plain[side][key]) / 2 for key in ("bytes", "cpu_us")}
+            added = site.fill(options.messages // 10)
+        with filled(options, side) as site:
+            answered = site.fill(options.messages // 10, receipts="on")
+        each = {key: (answered[key] - added[key]) / 2 for key in ("bytes", "cpu_us")}
         print(f"# {side}: a receipt or marker takes {each['bytes']:.0f} bytes and "
               f"{each['cpu_us']:.0f} µs of CPU", flush=True)
     now, then = plain[CURRENT], plain[PREVIOUS]
