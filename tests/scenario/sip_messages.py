@@ -22,7 +22,7 @@ clusters, numbers = [], iter(range(100))
 @functools.cache
 def nodes():
     clusters.append(Cluster(3))
-    clusters[0].nodes[0].add_users(*(f"{kind}{n}" for kind in "sx" for n in range(9)))
+    clusters[0].nodes[0].add_users(*(f"{kind}{n}" for kind in "sx" for n in range(10)))
     return clusters[0].nodes
 
 
@@ -142,6 +142,20 @@ def offline_messages_wait_for_a_client_that_takes_them():
     wire = signed_in(nodes()[2], other, has_presence=False)
     wire.send("<presence/>")
     wire.wait_message("later")
+
+
+@case
+def an_unarchived_message_without_text_waits_for_an_xmpp_client():
+    agent, wire, _ = pair()
+    register_and_wait(agent, wire)
+    wire.send(f"<message to='{jid(agent)}' id='invitation'>"
+              f"<x xmlns='jabber:x:conference' jid='room@conference.{DOMAIN}'/>"
+              "<no-permanent-store xmlns='urn:xmpp:hints'/></message>")
+    wire.message(jid(agent), "after it")
+    agent.receive("MESSAGE", lambda request: text_of(request) == "after it")
+    desk = signed_in(nodes()[2], agent.user, has_presence=False)
+    desk.send("<presence/>")
+    desk.until(lambda element: element.get("id") == "invitation")
 
 
 @case

@@ -22,6 +22,7 @@
 #include "proto/sip/sip_address.h"
 #include "proto/sip/sip_text.h"
 #include "replication/read/read.h"
+#include "replication/read/read_archive.h"
 
 enum {
     SIP_DELIVERY_RETRY_MIN_MS = 2000,
@@ -121,6 +122,20 @@ static void sip_delivery_refuse(struct sip_delivery *d, const char *refusal)
     d->packet = NULL;
     d->used_connection = false;
     hub_receiver_refuse(d->receiver, is_first && is_remembered);
+}
+
+/* SIP has no form for the message, which may be an invitation or an error. Unless the archive
+ * has it, it stays in the inbox for the user's XMPP clients. */
+static void sip_delivery_skip(struct sip_delivery *d)
+{
+    const struct packet *p = d->packet;
+    if (!p->index || p->has_no_content ||
+        read_archive_shows(im_view(d->context->im), span_text(d->user), p->index)) {
+        sip_delivery_next(d);
+        return;
+    }
+    d->packet = NULL;
+    hub_receiver_refuse(d->receiver, false);
 }
 
 /* Forgets the refused messages that have left the inbox. Returns whether one of the others gets
@@ -327,7 +342,7 @@ static void sip_delivery_attempt(struct sip_delivery *d)
         .needs_cpim = d->needs_cpim};
     request.content_type = message_body_write(&content, &envelope, &body);
     if (span_is_none(request.content_type)) {
-        sip_delivery_next(d);
+        sip_delivery_skip(d);
         return;
     }
     d->is_text = content.text.size > 0;
