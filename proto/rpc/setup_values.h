@@ -186,8 +186,8 @@ static const struct setup_value setup_values_recommended_rows[] = {
      "true",
      "recommended.handover",
      "a pair without a witness has no quorum while one node is stopped"},
-    /* A client without stream management [loses no message](../reference/protocol/rules.md)
-     * while archiving is off */
+    /* A client without stream management gets [unarchived
+     * messages](../reference/protocol/rules.md) again after a broken connection */
     {.setting = "xmpp.client_ping",
      "true",
      "recommended.client_ping",

@@ -213,6 +213,32 @@ def photos_notifications_requests_and_blocking():
 
 
 @case
+def messages_that_are_not_archived_are_shown():
+    n1 = node()
+    n1.add_users("nina", "otto")
+    nina, otto = (f"{name}@{DOMAIN}" for name in ("nina", "otto"))
+    wire = signed_in(n1, "otto")
+    wire.message(nina, "archived")
+    with page_of("nina") as page:
+        chat.open_listed(page, otto)
+        chat.choose(page, f".heading {chat.button('More')}", "Hide until the next message")
+        page.gone(chat.row(otto), "")
+    n1.ctl("archive", "keep", "off", "nina")
+    wire.message(nina, "only copy")
+    with page_of("nina") as page:
+        page.see(f"{chat.row(otto)} .unread", "1")
+        chat.open_listed(page, otto)
+        chat.has_once(page, ["archived", "only copy"])
+        chat.say(page, "reply")
+        wire.wait_message("reply")
+        n1.ctl("archive", "keep", "standard", "nina")
+        wire.message(nina, "archived again")
+        chat.has_once(page, ["archived", "only copy", "reply", "archived again"])
+        chat.picture(page, "unarchived")
+    wire.leave()
+
+
+@case
 def rooms_persist_and_are_moderated():
     n1 = node()
     bob = signed_in(n1, "bob")

@@ -64,6 +64,12 @@ export class Counter {
     return index(this.position ?? this.snapshot?.displayed) > 0;
   }
 
+  /** Whether the contact's last message is one that the server's list does not know. */
+  get endsUnarchived(): boolean {
+    const { last } = this.unarchived;
+    return last !== undefined && last.author !== ME;
+  }
+
   /** The server's time of the last archived message, or Infinity. A live message has only the browser's time. */
   get archiveEnd(): number {
     return (this.since.length === 0 && this.snapshot?.time) || Infinity;
@@ -102,6 +108,7 @@ export class Counter {
             item.author === ME ? [] : [...this.unarchived.unread, item].slice(-UNARCHIVED_MAX),
           last: item,
         };
+      else if (["correction", "retraction"].includes(item.kind)) this.changeUnarchived(item);
       return;
     }
     this.forgetUnarchived((one) => isSame(one, item));
@@ -115,6 +122,15 @@ export class Counter {
       0,
       item,
     );
+  }
+
+  private changeUnarchived(change: Item): void {
+    const { unread, last } = this.unarchived;
+    const apply = (one: Item): Item => fold([one, change], this.isRoom, false)[0] ?? one;
+    this.unarchived = {
+      unread: unread.map(apply).filter(isContent),
+      last: last && apply(last),
+    };
   }
 
   /** Positions only advance. Returns whether this one did. */

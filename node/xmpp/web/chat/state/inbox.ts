@@ -72,6 +72,14 @@ export function onDegraded(listener: typeof onMode): void {
   onMode = listener;
 }
 
+/** Whether it has messages that the server's list leaves out. */
+function hasUnlisted(conversation: Conversation): boolean {
+  return (
+    hasAnnouncements(conversation) ||
+    (conversation.kind === "chat" && conversation.counter.endsUnarchived)
+  );
+}
+
 function receiveEntry(message: Element, hasMessages: boolean): Conversation {
   const entry = child(message, "entry");
   const details = child(entry, "conversation", INBOX);
@@ -83,7 +91,7 @@ function receiveEntry(message: Element, hasMessages: boolean): Conversation {
   Object.assign(conversation, {
     name: attribute(details, "name") || conversation.name,
     affiliation: attribute(details, "affiliation"),
-    isListed: !isTrue(attribute(details, "hidden")) || hasAnnouncements(conversation),
+    isListed: !isTrue(attribute(details, "hidden")) || hasUnlisted(conversation),
     isMuted: isTrue(attribute(details, "muted")),
     isTeam: isTrue(attribute(details, "team")),
     isGroupChat: isTrue(attribute(details, "group")),
@@ -189,7 +197,7 @@ export async function loadList(): Promise<void> {
     // They are on later pages, or gone, unless a message has overtaken the answer.
     for (const [one, newestId] of before)
       if (!found.includes(one) && one.counter.summary.newestId === newestId)
-        one.isListed = hasAnnouncements(one);
+        one.isListed = hasUnlisted(one);
     refreshDoubted();
   } catch (error) {
     if (session !== sessionNumber) return;
@@ -256,6 +264,7 @@ async function publishOptions(
     stx`<conversation xmlns="${INBOX}" muted="${String(isMuted)}" favourite="${String(isFavourite)}" notify="${notify}"
       marked="${String(isMarked)}" marked-at="${markedId}" hidden="${hidden}"/>`,
   );
+  if (isHidden && conversation.kind === "chat") counter.forgetUnarchived(() => true);
   Object.assign(conversation, change, isHidden && { isListed: false });
   changed();
 }

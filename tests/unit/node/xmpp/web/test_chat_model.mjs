@@ -176,6 +176,18 @@ test("a message that is not archived counts until it is read, and once if it is 
   assert.equal(counter.summary.unread, 1);
 });
 
+test("corrections and retractions apply to messages that are not archived", () => {
+  const [counter, loose] = [new Counter(false), { stanzaId: undefined }];
+  const state = () => [counter.summary.unread, shown([counter.summary.last])];
+  counter.add(item(1, loose));
+  counter.add(item(2, loose));
+  counter.add(correct(3, "m2", loose));
+  assert.deepEqual(state(), [2, "t3*"]);
+  counter.add(retract(4, "m1", { ...loose, author: "eve" }));
+  counter.add(retract(5, "m2", loose));
+  assert.deepEqual(state(), [1, "gone"]);
+});
+
 /** The search of an archive whose messages are these times, newest first. Multiples of three match. */
 function sourceOf(times, counts) {
   return {
