@@ -80,14 +80,14 @@ def filled(options, side, times=1, limits=""):
 
 
 def part_size(options):
-    """The newest messages are less compacted, so receipts are compared with an equal addition."""
-    plain = {}
+    """Few users get receipts, because a conversation's first marker stores a read position."""
+    plain, count, users = {}, options.messages // 10, options.users // 25
     for side in (PREVIOUS, CURRENT):
         with filled(options, side) as site:
             plain[side] = site.costs
-            added = site.fill(options.messages // 10)
+            added = site.fill(count, users=users)
         with filled(options, side) as site:
-            answered = site.fill(options.messages // 10, receipts="on")
+            answered = site.fill(count, users=users, receipts="on")
         each = {key: (answered[key] - added[key]) / 2 for key in ("bytes", "cpu_us")}
         print(f"# {side}: a receipt or marker takes {each['bytes']:.0f} bytes and "
               f"{each['cpu_us']:.0f} µs of CPU", flush=True)

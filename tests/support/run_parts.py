@@ -94,7 +94,7 @@ def part_interop(names, depth):
 def part_bench(names, depth):
     """What the release build can do, beside its peers; its report is in build/bench."""
     programs = ("presenced", "presencectl", "xmpp_load")
-    failure = build("release", (*programs, "sync_bench", "presenced_libc"))
+    failure = build("release", (*programs, "sync_bench", "presenced_libc", "passing_time"))
     if not failure and (not names or "load" in names):
         failure = build("asan", programs)
     if failure:
