@@ -380,7 +380,7 @@ def part_undo(options):
             costs[side].append(archive_undo.costs(site, has_grace=side == CURRENT))
     for name in costs[CURRENT][0]:
         then, now = (statistics.median(one[name] for one in runs) for runs in costs.values())
-        ratio(f"{name}, against {PREVIOUS}", now, then, "µs", 1.1)
+        ratio(f"{name}, against {PREVIOUS}", now, then, "µs", regression.TOLERANCE)
     with opened(CURRENT) as site:
         ratio("restoring one user, against a whole restore", *archive_undo.restore_s(site), "s",
               1.5)

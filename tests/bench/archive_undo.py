@@ -86,6 +86,7 @@ def restore_s(site):
     node.ctl("user", "remove", "u9", "--yes")
     site.settle()
     one = seconds(node, "backup", "restore", *backup, "--user", "u9")
+    node.ctl("user", "enable", "u9")
     expect(archive_size(site, 9) == size, "the restored archive differs")
     with contextlib.closing(Server(name="spare")) as spare:
         spare.start_blank()
