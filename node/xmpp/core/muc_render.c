@@ -319,7 +319,7 @@ struct xml_node *muc_render(struct arena *arena, const struct xmpp_session *f,
     xml_node_set(arena, n, "to", session_info_address(f->session));
     if (p->index && p->class == PACKET_ARCHIVED && !span_is_none(im_resource(p->to)) &&
         p->kind != PACKET_HEADLINE && read_node_has_level(im_view(f->im), LEVEL_LARGE_ROOMS))
-        xmpp_render_archive_id(arena, f, p, n);
+        xmpp_render_archive_id(arena, f, p, false, n);
     *ret_kind = span_is(n->name, "presence")   ? STANZA_PRESENCE
                 : feed || packet_is_message(p) ? STANZA_MESSAGE
                                                : STANZA_IQ;

@@ -148,19 +148,20 @@ struct xml_node *xmpp_render_stored(struct arena *arena, const struct packet *p,
 }
 
 void xmpp_render_archive_id(struct arena *arena, const struct xmpp_session *f,
-                            const struct packet *p, struct xml_node *n)
+                            const struct packet *p, bool is_new, struct xml_node *n)
 {
     const struct span owner = span_text(f->user);
     if (p->index && !p->refusal && p->class != PACKET_QUEUE &&
-        read_archive_shows(im_view(f->im), owner, p->index))
+        (is_new ? read_archive_has(im_view(f->im), owner, p->index) == 1
+                : read_archive_shows(im_view(f->im), owner, p->index)))
         stanza_id_add(arena, n, owner, read_archive_id_text(arena, f->archive_tag, p->index));
 }
 
 static struct xml_node *render_delivered(struct arena *arena, const struct xmpp_session *f,
-                                         const struct packet *p)
+                                         const struct packet *p, bool is_delayed)
 {
     struct xml_node *n = xmpp_render_plain(arena, p, p->from);
-    xmpp_render_archive_id(arena, f, p, n);
+    xmpp_render_archive_id(arena, f, p, !is_delayed, n);
     return n;
 }
 
@@ -259,8 +260,9 @@ void xmpp_render_packet(void *arg, const struct packet *p, enum packet_wrap wrap
                          : is_of_room ? muc_render(&arena, f, p, &kind)
                          : p->kind == PACKET_EVENT
                              ? xmpp_render_event(&arena, p, session_info_address(f->session))
-                         : p->kind == PACKET_ANNOUNCEMENT ? render_announcement(&arena, f, p)
-                                                          : render_delivered(&arena, f, p);
+                         : p->kind == PACKET_ANNOUNCEMENT
+                             ? render_announcement(&arena, f, p)
+                             : render_delivered(&arena, f, p, is_delayed);
 
     metric_add(f->metrics->stanzas[kind][XMPP_METRICS_OUT], 1);
     if (p->index && !is_delayed && !packet_is_presence(p))

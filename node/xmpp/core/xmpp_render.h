@@ -43,9 +43,10 @@ struct xml_node *xmpp_render_stored(struct arena *arena, const struct packet *p,
                                     struct span owner, uint64_t tag);
 
 /* Adds the stanza-id to a delivered message if the user's archive has the message. Clients
- * continue an archive query after that ID, and rely on finding the message there. */
+ * continue an archive query after that ID, and rely on finding the message there.
+ * is_new: it cannot have expired, which saves reading the user's policy. */
 void xmpp_render_archive_id(struct arena *arena, const struct xmpp_session *f,
-                            const struct packet *p, struct xml_node *n);
+                            const struct packet *p, bool is_new, struct xml_node *n);
 
 /* Looks up a condition by its name (RFC 6120, 8.3.3); undefined-condition if unknown. */
 enum stanza_error_condition xmpp_render_condition(const char *name);
