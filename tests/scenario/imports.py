@@ -216,6 +216,7 @@ def a_merge_adds_deleted_items_only_on_purpose():
              "<item id='r0@rooms.example'/></retract></pubsub>", "set")
     wire.send("<presence/>")
     wire.wait_message("waiting")
+    wire.ask("<ping xmlns='urn:xmpp:ping'/>")  # reads and answers the server's ping
     server().ctl("archive", "purge", "tidy", "--yes")
     wait_for("the delivery", lambda: "0 items imported, 1 already present, 4 deleted here"
              in run(whole, "--merge"))
