@@ -101,6 +101,8 @@ def unarchived_messages_arrive_once():
     listener.wait(text)
     cases.wait_for("its end in the inbox", lambda: "waiting in the inbox" not in
                    server().ctl("trace", "dave").stdout)
+    expect(say("alice", "dave", "another").returncode == 0, "not sent")
+    listener.wait("another")
     listener.close()
 
 

@@ -32,14 +32,20 @@ static void flow_cancel(const struct xmpp_session *f, struct wheel_timer *timer)
     wheel_cancel(loop_wheel(im_worker_loop(f->worker)), timer);
 }
 
-static void flow_render_ping(const struct xmpp_session *f, struct span id, struct strbuf *out)
+static void flow_render_get(const struct xmpp_session *f, struct span id,
+                            struct xml_node *(*payload)(struct arena *), struct strbuf *out)
 {
     CLEANUP(arena_done) struct arena arena = {0};
     struct xml_node *iq =
         stanza_new(&arena, STANZA_IQ, STANZA_GET, routing_domain(span_text(f->user)),
                    session_info_address(f->session), id);
-    xml_node_add(iq, entity_query_ping(&arena));
+    xml_node_add(iq, payload(&arena));
     xml_writer_node(out, iq, SPAN(XMPP_NS_CLIENT));
+}
+
+static struct xml_node *flow_info_query(struct arena *arena)
+{
+    return xml_node_new(arena, "query", XMPP_NS_DISCO_INFO);
 }
 
 /* ---- Confirming without stream management ------------------------------------------------ */
@@ -59,14 +65,15 @@ void xmpp_sm_will_write(struct xmpp_session *f, const struct packet *p)
         f->flow.needs_ping = flow_is_only_copy(f, p);
 }
 
-/* The ping bypasses the session's queue, which may be waiting for its answer. */
+/* The ping bypasses the session's queue, which may be waiting for its answer. It is a
+ * disco#info request, because the ping of XEP-0199 crashes go-sendxmpp 0.5. */
 static void flow_ping(struct xmpp_session *f)
 {
     CLEANUP(strbuf_done) struct strbuf out = {0};
 
     if (!f->session || !f->flow.needs_ping || f->flow.is_asked)
         return;
-    flow_render_ping(f, SPAN(FLOW_PING_ID), &out);
+    flow_render_get(f, SPAN(FLOW_PING_ID), flow_info_query, &out);
     stream_channel_write(f->channel, 0, strbuf_span(&out));
     f->flow.needs_ping = false;
     f->flow.is_asked = true;
@@ -257,7 +264,7 @@ static void flow_silence_due(struct wheel_timer *timer, void *arg)
             flow_ask(f);
         return;
     }
-    flow_render_ping(f, SPAN("alive"), &out);
+    flow_render_get(f, SPAN("alive"), entity_query_ping, &out);
     session_write(f->session, strbuf_span(&out));
 }
 

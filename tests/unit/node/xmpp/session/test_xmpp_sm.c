@@ -319,7 +319,8 @@ static void a_missing_ack_detaches_the_session(void **state)
 
 /* ---- Confirmation by ping ---------------------------------------------------------------- */
 
-#define CONFIRM "id='confirm-delivery' type='get'><ping xmlns='urn:xmpp:ping'/>"
+#define CONFIRM                                                                                \
+    "id='confirm-delivery' type='get'><query xmlns='http://jabber.org/protocol/disco#info'/>"
 
 static void use_pings(bool has_archive)
 {
