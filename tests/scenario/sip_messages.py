@@ -153,9 +153,9 @@ def an_unarchived_message_without_text_waits_for_an_xmpp_client():
               "<no-permanent-store xmlns='urn:xmpp:hints'/></message>")
     wire.message(jid(agent), "after it")
     agent.receive("MESSAGE", lambda request: text_of(request) == "after it")
-    desk = signed_in(nodes()[2], agent.user, has_presence=False)
-    desk.send("<presence/>")
-    desk.until(lambda element: element.get("id") == "invitation")
+    client = signed_in(nodes()[2], agent.user, has_presence=False)
+    client.send("<presence/>")
+    client.until(lambda element: element.get("id") == "invitation")
 
 
 @case
