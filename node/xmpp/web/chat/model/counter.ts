@@ -54,7 +54,7 @@ export class Counter {
   /** The newest read position that the page knows. */
   private position?: string;
   /** Messages that the server does not count, because it has not archived them. */
-  private unarchived: { unread: Item[]; last?: Item } = { unread: [] };
+  private unarchived: { unread: Item[]; last?: Item; received?: Item } = { unread: [] };
   private cached?: Summary;
 
   constructor(private readonly isRoom: boolean) {}
@@ -64,10 +64,9 @@ export class Counter {
     return index(this.position ?? this.snapshot?.displayed) > 0;
   }
 
-  /** Whether the contact's last message is one that the server's list does not know. */
-  get endsUnarchived(): boolean {
-    const { last } = this.unarchived;
-    return last !== undefined && last.author !== ME;
+  /** The contact's newest message that the server's list does not know. */
+  get unarchivedReceived(): Item | undefined {
+    return this.unarchived.received;
   }
 
   /** The server's time of the last archived message, or Infinity. A live message has only the browser's time. */
@@ -107,6 +106,7 @@ export class Counter {
           unread:
             item.author === ME ? [] : [...this.unarchived.unread, item].slice(-UNARCHIVED_MAX),
           last: item,
+          received: item.author === ME ? this.unarchived.received : item,
         };
       else if (["correction", "retraction"].includes(item.kind)) this.changeUnarchived(item);
       return;
@@ -125,11 +125,12 @@ export class Counter {
   }
 
   private changeUnarchived(change: Item): void {
-    const { unread, last } = this.unarchived;
+    const { unread, last, received } = this.unarchived;
     const apply = (one: Item): Item => fold([one, change], this.isRoom, false)[0] ?? one;
     this.unarchived = {
       unread: unread.map(apply).filter(isContent),
       last: last && apply(last),
+      received,
     };
   }
 
@@ -141,10 +142,11 @@ export class Counter {
   }
 
   forgetUnarchived(test: (item: Item) => boolean): void {
-    const { unread, last } = this.unarchived;
+    const { unread, last, received } = this.unarchived;
     this.unarchived = {
       unread: unread.filter((one) => !test(one)),
       last: last && test(last) ? undefined : last,
+      received: received && test(received) ? undefined : received,
     };
     this.cached = undefined;
   }

@@ -76,7 +76,7 @@ export function onDegraded(listener: typeof onMode): void {
 function hasUnlisted(conversation: Conversation): boolean {
   return (
     hasAnnouncements(conversation) ||
-    (conversation.kind === "chat" && conversation.counter.endsUnarchived)
+    (conversation.kind === "chat" && conversation.counter.unarchivedReceived !== undefined)
   );
 }
 
@@ -258,14 +258,18 @@ async function publishOptions(
     ...change,
   };
   const hidden = isHidden ? (counter.summary.newestId ?? "0") : "";
+  const received = counter.unarchivedReceived;
   await publish(
     INBOX,
     jid,
     stx`<conversation xmlns="${INBOX}" muted="${String(isMuted)}" favourite="${String(isFavourite)}" notify="${notify}"
       marked="${String(isMarked)}" marked-at="${markedId}" hidden="${hidden}"/>`,
   );
-  if (isHidden && conversation.kind === "chat") counter.forgetUnarchived(() => true);
-  Object.assign(conversation, change, isHidden && { isListed: false });
+  // An unarchived message that has arrived meanwhile keeps the chat listed.
+  const isChat = conversation.kind === "chat";
+  const hides = isHidden && (!isChat || counter.unarchivedReceived === received);
+  if (hides && isChat) counter.forgetUnarchived(() => true);
+  Object.assign(conversation, change, hides && { isListed: false });
   changed();
 }
 

@@ -176,6 +176,15 @@ test("a message that is not archived counts until it is read, and once if it is 
   assert.equal(counter.summary.unread, 1);
 });
 
+test("a reply does not forget the contact's message that is not archived", () => {
+  const [counter, loose] = [new Counter(false), { stanzaId: undefined }];
+  counter.add(item(1, loose));
+  counter.add(item(2, { ...loose, author: ME }));
+  assert.equal(counter.unarchivedReceived.id, "m1");
+  counter.add(item(1));
+  assert.equal(counter.unarchivedReceived, undefined);
+});
+
 test("corrections and retractions apply to messages that are not archived", () => {
   const [counter, loose] = [new Counter(false), { stanzaId: undefined }];
   const state = () => [counter.summary.unread, shown([counter.summary.last])];
