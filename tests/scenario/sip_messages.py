@@ -10,6 +10,7 @@ import sys
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 from cases import case, expect, wait_for
+from outage import losing_quorum
 from server import DOMAIN, PASSWORD, Cluster, old_default
 from sip import Agent, set_password
 from wire import CLIENT, Wire, show, signed_in
@@ -22,7 +23,7 @@ clusters, numbers = [], iter(range(100))
 @functools.cache
 def nodes():
     clusters.append(Cluster(3))
-    clusters[0].nodes[0].add_users(*(f"{kind}{n}" for kind in "sx" for n in range(10)))
+    clusters[0].nodes[0].add_users(*(f"{kind}{n}" for kind in "sx" for n in range(11)))
     return clusters[0].nodes
 
 
@@ -144,18 +145,50 @@ def offline_messages_wait_for_a_client_that_takes_them():
     wire.wait_message("later")
 
 
+def invite(wire, agent, name, extra=""):
+    wire.send(f"<message to='{jid(agent)}' id='{name}'>"
+              f"<x xmlns='jabber:x:conference' jid='room@conference.{DOMAIN}'/>{extra}"
+              "<no-permanent-store xmlns='urn:xmpp:hints'/></message>")
+
+
+def expect_offline_messages(node, user, *names):
+    """On the SIP client's node, which knows at once what that client has confirmed."""
+    desk = signed_in(node, user, has_presence=False)
+    desk.send("<presence/>")
+    for name in names:
+        desk.until(lambda element, name=name: element.get("id") == name)
+
+
 @case
 def an_unarchived_message_without_text_waits_for_an_xmpp_client():
     agent, wire, _ = pair()
     register_and_wait(agent, wire)
-    wire.send(f"<message to='{jid(agent)}' id='invitation'>"
-              f"<x xmlns='jabber:x:conference' jid='room@conference.{DOMAIN}'/>"
-              "<no-permanent-store xmlns='urn:xmpp:hints'/></message>")
+    invite(wire, agent, "alone")
+    invite(wire, agent, "with a state", "<active xmlns='http://jabber.org/protocol/chatstates'/>")
     wire.message(jid(agent), "after it")
     agent.receive("MESSAGE", lambda request: text_of(request) == "after it")
-    client = signed_in(nodes()[2], agent.user, has_presence=False)
-    client.send("<presence/>")
-    client.until(lambda element: element.get("id") == "invitation")
+    expect_offline_messages(nodes()[0], agent.user, "alone", "with a state")
+
+
+@case
+def a_message_is_refused_after_three_closed_connections():
+    """Also behind a message that waits for an XMPP client."""
+    idle, wire, _ = pair()
+    invite(wire, idle, "first")
+    wire.message(jid(idle), "too much")
+    wire.message(jid(idle), "after it")
+    with Agent(nodes()[0], idle.user, "tcp") as phone:
+        phone.status_for = lambda request: None if text_of(request) == "too much" else 200
+        texts = []
+        for _ in range(4):
+            phone.move(nodes()[0])
+            phone.register(headers={"Contact": "<sip:ua@192.168.1.10:5060>"})  # behind NAT
+            texts.append(text_of(phone.receive("MESSAGE")))
+            if texts[-1] == "too much":
+                phone.disconnect()
+                wait_for("the failed request", lambda: "online on" not in nodes()[0].ctl(
+                    "user", "show", phone.user).stdout)
+    expect(texts == ["too much"] * 3 + ["after it"], texts)
 
 
 @case
@@ -218,6 +251,27 @@ def another_node_delivers_after_a_failure():
     nodes()[0].kill()
     wire.message(jid(agent), "still there")
     expect(text_of(agent.receive("MESSAGE", limit_s=60)) == "still there", "another text")
+
+
+@case
+def a_spooled_message_without_text_waits_for_an_xmpp_client():
+    clusters.append(cluster := Cluster(3))
+    survivor, *others = cluster.nodes
+    survivor.add_users("sam", "xenia")
+    set_password(survivor, "sam")
+    cluster.wait_well()
+    agent, wire = Agent(survivor, "sam"), signed_in(survivor, "xenia")
+    register_and_wait(agent, wire)
+    with losing_quorum(survivor):
+        for node in others:
+            node.kill()
+    invite(wire, agent, "spooled")
+    wire.message(jid(agent), "after it")
+    agent.receive("MESSAGE", lambda request: text_of(request) == "after it")
+    others[0].spawn()
+    wait_for("the replayed spool", lambda: any(
+        "after it" in show(one) for _, one in wire.archive(jid(agent))), 60)
+    expect_offline_messages(survivor, "sam", "spooled")
 
 
 if __name__ == "__main__":

@@ -47,7 +47,7 @@ struct early_delivery_copy {
     uint64_t sent_us;
     uint64_t spool_node, spool_sequence;
     LIST_ENTRY(early_delivery_copy) link; /* if it has content */
-    bool is_confirmed;
+    bool is_confirmed, is_refused;
 };
 
 LIST_HEAD(early_delivery_alike, early_delivery_copy);
@@ -359,6 +359,16 @@ void early_delivery_confirmed(struct session *s, const struct outbound_queue_ite
         early_delivery_settle(s, copy, copy->row);
 }
 
+uint64_t early_delivery_refused(struct session *s, const struct outbound_queue_item *item)
+{
+    struct early_delivery_copy *copy = item->early;
+    const uint64_t row = copy->row;
+    copy->is_refused = true;
+    if (row)
+        early_delivery_forget(s, copy);
+    return row;
+}
+
 bool early_delivery_stored(struct session *s, const struct packet *p)
 {
     const bool may_have_copy = p->n && hashmap_count(&s->early.copies);
@@ -370,6 +380,8 @@ bool early_delivery_stored(struct session *s, const struct packet *p)
     const bool is_confirmed = packet_was_early(p, session_info_id(s)); /* per the log */
     if (!copy && !is_confirmed)
         copy = early_delivery_resent(s, p);
+    if (copy && copy->is_refused)
+        early_delivery_forget(s, STEAL(copy));
     if (!copy && !is_confirmed)
         return false;
     if (copy && copy->row)

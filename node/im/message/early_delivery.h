@@ -57,6 +57,9 @@ void early_delivery_written(struct session *s, const struct outbound_queue_item 
 void early_delivery_mark(struct session *s, const struct early_delivery_copy *copy);
 /* The client confirmed the copy. */
 void early_delivery_confirmed(struct session *s, const struct outbound_queue_item *item);
+/* The client refused the copy. Returns the inbox row that the session holds for it, or 0 if the
+ * message is not stored yet. The stored message is then delivered as if there were no copy. */
+uint64_t early_delivery_refused(struct session *s, const struct outbound_queue_item *item);
 
 /* The message is now stored. Returns true if the client was sent the copy and needs no
  * other. */

@@ -401,6 +401,10 @@ void session_refused(struct session *s, uint64_t seq, bool is_first)
         return;
     (void)session_output_confirmed(s, outbound_queue_confirm(&s->outbound, seq - 1));
     struct outbound_queue_item *item = outbound_queue_confirm(&s->outbound, seq);
+    if (item && item->early) { /* from here on, it stands for the stored message */
+        item->message = early_delivery_refused(s, item);
+        item->early = NULL;
+    }
     const uint64_t index = item ? item->message : 0;
     if (index && user_row(s->user, index)->is_done) /* another device has it */
         (void)session_output_confirmed(s, STEAL(item));

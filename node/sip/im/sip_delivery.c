@@ -15,6 +15,7 @@
 #include "node/im/hub/hub_grants.h"
 #include "node/im/hub/hub_receiver.h"
 #include "node/im/hub/hub_send.h"
+#include "node/im/message/early_delivery.h"
 #include "node/sip/im/sip_approval.h"
 #include "node/sip/registrar/sip_bindings.h"
 #include "node/sip/transport/sip_connection.h"
@@ -124,18 +125,19 @@ static void sip_delivery_refuse(struct sip_delivery *d, const char *refusal)
     hub_receiver_refuse(d->receiver, is_first && is_remembered);
 }
 
-/* SIP has no form for the message, which may be an invitation or an error. Unless the archive
- * has it, it stays in the inbox for the user's XMPP clients. */
-static void sip_delivery_skip(struct sip_delivery *d)
+/* SIP has no form for content other than text, such as an invitation or an error. Unless the
+ * archive has such a message, it stays in the inbox for the user's XMPP clients. An early copy
+ * is not archived yet. */
+static bool sip_delivery_needs_xmpp(const struct sip_delivery *d, const struct packet *p)
 {
-    const struct packet *p = d->packet;
-    if (!p->index || p->has_no_content ||
-        read_archive_shows(im_view(d->context->im), span_text(d->user), p->index)) {
-        sip_delivery_next(d);
-        return;
-    }
-    d->packet = NULL;
-    hub_receiver_refuse(d->receiver, false);
+    CLEANUP(arena_done) struct arena arena = {0};
+    struct stanza_payload_message content;
+    if (p->has_no_content || (!p->index && !early_delivery_is(p)))
+        return false;
+    stanza_payload_read_message(p->body, &arena, &content);
+    return content.text.size == 0 &&
+           !(p->index &&
+             read_archive_shows(im_view(d->context->im), span_text(d->user), p->index));
 }
 
 /* Forgets the refused messages that have left the inbox. Returns whether one of the others gets
@@ -342,7 +344,7 @@ static void sip_delivery_attempt(struct sip_delivery *d)
         .needs_cpim = d->needs_cpim};
     request.content_type = message_body_write(&content, &envelope, &body);
     if (span_is_none(request.content_type)) {
-        sip_delivery_skip(d);
+        sip_delivery_next(d);
         return;
     }
     d->is_text = content.text.size > 0;
@@ -381,6 +383,10 @@ static void sip_delivery_step(struct wheel_timer *timer, void *arg)
 static void sip_delivery_message(void *arg, const struct packet *p)
 {
     struct sip_delivery *d = arg;
+    if (sip_delivery_needs_xmpp(d, p)) {
+        hub_receiver_refuse(d->receiver, false);
+        return;
+    }
     const uint64_t hash =
         (hashmap_hash(p->from) * 31 + hashmap_hash(p->id)) * 31 + hashmap_hash(p->body);
     d->hash = hash;
