@@ -205,6 +205,7 @@ def photos_notifications_requests_and_blocking():
         wire.until(lambda e: e.get("id") == number and e.get("type") == "error", 60)
         page.press(".obstacle", "Unblock")
         page.see("#composer", "")
+        page.see(chat.row(hugo), "")  # only a listed chat can be hidden
         chat.choose(page, f".heading {chat.button('More')}", "Hide until the next message")
         page.gone(chat.row(hugo), "")
         wire.message(gina, "back again")
