@@ -2,6 +2,7 @@
 """Many clients that chat in pairs while nodes fail. Each uses stream management as stock clients
 do: it resumes on any node, or else logs in anew and resends what was not acknowledged."""
 import collections
+import datetime
 import random
 import sys
 import threading
@@ -9,7 +10,7 @@ import time
 
 from cases import expect, wait_for
 from server import DOMAIN
-from wire import CLIENT, SM, SM_NS, STREAM, Ended, Wire, signed_in
+from wire import CLIENT, SM, SM_NS, STREAM, Ended, Wire, show, signed_in
 
 LIMIT_S = 120
 PAUSE_S = 3  # between a client's messages, on average
@@ -44,6 +45,15 @@ class Chatter(threading.Thread):
         self.sent, self.acknowledged, self.received, self.refused = [], 0, [], []
         self.is_silent, self.is_leaving = threading.Event(), threading.Event()
         self.delays_acks, self.ack_request = False, None
+        self.history = []  # explains a duplicate
+
+    def note(self, event):
+        self.history.append(f"{datetime.datetime.now(datetime.UTC):%T.%f} {event}")
+
+    def history_of(self, text):
+        """From the first to the last arrival of a message."""
+        places = [i for i, line in enumerate(self.history) if f" {text} " in line]
+        return "\n".join(["", *self.history[max(places[0] - 3, 0):places[-1] + 1]])
 
     def send(self, stanza, text=None):
         self.unacknowledged.append((stanza, text))
@@ -55,10 +65,13 @@ class Chatter(threading.Thread):
             self.acknowledged += self.unacknowledged.popleft()[1] is not None
 
     def connect(self):
-        self.wire = Wire(random.choice(self.nodes), is_direct=True, limit_s=LIMIT_S)
+        node = random.choice(self.nodes)
+        self.wire = Wire(node, is_direct=True, limit_s=LIMIT_S)
         self.ack_request = None
         self.wire.login(self.user)
         answer = self.wire.resume(self.sm_id, self.received_count) if self.sm_id else None
+        self.note(f"at {node.name}, h={self.received_count}: "
+                  f"{'login' if answer is None else show(answer)}")
         if answer is not None and answer.get("h"):
             self.acknowledge(int(answer.get("h")))
         if answer is None or answer.tag == SM + "failed":
@@ -91,6 +104,9 @@ class Chatter(threading.Thread):
             self.refused.append(element.get("id"))
         elif element.findtext(CLIENT + "body"):
             self.received.append(element.findtext(CLIENT + "body"))
+            is_early = element.find("{urn:xmpp:sid:0}stanza-id") is None
+            self.note(f"got {self.received[-1]} as stanza {self.received_count}"
+                      + ", an early copy" * is_early)
 
     def chat(self):
         due = time.monotonic() + random.uniform(0, PAUSE_S)
@@ -110,7 +126,8 @@ class Chatter(threading.Thread):
                 with LOGINS:
                     self.connect()
                 self.chat()
-            except (Ended, OSError, AssertionError):
+            except (Ended, OSError, AssertionError) as error:
+                self.note(f"{error!r:.100}")
                 time.sleep(random.uniform(0.1, 1))
             if self.wire:
                 self.wire.cut()
@@ -161,7 +178,8 @@ class Chatters:
             expect(found == wanted, one.user, "lacks", wanted - found, "has twice", found - wanted)
             repeated = [text for text, count in collections.Counter(one.received).items()
                         if count > 1 and not may_repeat(text)]
-            expect(not repeated, one.user, "received twice", repeated)
+            expect(not repeated, one.user, "received twice", repeated,
+                   *map(one.history_of, repeated[:1]))
         total = sum(len(one.sent) for one in self.all)
         twice = sum(len(one.received) for one in self.all) - total
         return f"{total} messages, each in both archives once; {twice} were delivered twice"
