@@ -272,9 +272,13 @@ def three_containers_are_replaced_with_new_addresses():
             replace([node], 21)
         nodes[0].ctl("node", "drain", "im2")  # im1 is then its backup, and cannot drain
         replace(nodes[:1], 26)
+        # Without a quorum, a client's acknowledgement is not replicated: its message may repeat.
+        before = chatters.sent()
+        chatters.wait_progress()
         replace(nodes, 31)
+        without_quorum = chatters.sent() - before
         replace(nodes[2:], 41, is_emptied=True)
-        print("#", chatters.check_archives())
+        print("#", chatters.check_archives(without_quorum.__contains__))
 
 
 class PodmanHost(DebianRoot):

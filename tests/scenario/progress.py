@@ -105,7 +105,7 @@ def hang_one_of_a_pair(is_leader):
             began = time.monotonic()
             time.sleep(0.5)
             # A message that was under way when the quorum went may repeat under its ID.
-            unconfirmed = {text for one in chat.all for text in one.sent}
+            unconfirmed = chat.sent()
             wait_reported(made, sick, HUNG, made.nodes)
             chat.all[0].delays_acks = True  # until the quorum is back
             wait_moved(chat, sick)

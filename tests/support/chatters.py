@@ -154,6 +154,9 @@ class Chatters:
             one.join(LIMIT_S)
         sys.setswitchinterval(self.switch_interval_s)
 
+    def sent(self):
+        return {text for one in self.all for text in one.sent}
+
     def wait_progress(self):
         """Until every client has had a new message acknowledged, and has received one."""
         before = [(len(one.sent), len(one.received)) for one in self.all]
