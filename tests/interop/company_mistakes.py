@@ -108,8 +108,10 @@ def leave_uncorrected(desk):
 
     def unerased():
         listed = ctl_json(desk.admin, "deleted", "list")
-        return (listed["deletions"] or listed["expired"]["summary"]
-                or [path for node in desk.nodes for path in stored_files(node)])
+        return listed["deletions"] or listed["expired"]["summary"]
+
+    def files():
+        return [path for node in desk.nodes for path in stored_files(node)]
 
     wait_for("start of the grace period",
              lambda: ctl_json(desk.admin, "deleted", "list")["expired"]["summary"], LIMIT_S)
@@ -118,8 +120,11 @@ def leave_uncorrected(desk):
     pass_time(desk.nodes, 3600)
     try:
         wait_for("erasure", lambda: not unerased(), LIMIT_S)
+        # A compliance record keeps its file, so that file goes in the round after the record.
+        pass_time(desk.nodes, 3600)
+        wait_for("erasure of the files", lambda: not files(), LIMIT_S)
     finally:
-        print("# not erased:", unerased())
+        print("# not erased:", unerased(), files())
     for node in desk.nodes:
         node.stop()
         (node.folder / "data").symlink_to(data_folder(node))
