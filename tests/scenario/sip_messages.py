@@ -153,10 +153,10 @@ def invite(wire, agent, name, extra=""):
 
 def expect_offline_messages(node, user, *names):
     """On the SIP client's node, which knows at once what that client has confirmed."""
-    desk = signed_in(node, user, has_presence=False)
-    desk.send("<presence/>")
+    client = signed_in(node, user, has_presence=False)
+    client.send("<presence/>")
     for name in names:
-        desk.until(lambda element, name=name: element.get("id") == name)
+        client.until(lambda element, name=name: element.get("id") == name)
 
 
 @case
