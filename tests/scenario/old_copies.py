@@ -125,10 +125,11 @@ def a_restore_from_the_other_side_respects_purges_and_copies():
         source = back_up(n2)
         set_back(n2, copy)
         says(take_over(n2.start(), n1), OK)
+        expect_archives([n2], spooled)  # a purge does not reach the spool
         n2.ctl("archive", "purge", "alice", "--erase", "--yes")
         n2.ctl("backup", "restore", *source, "--since", "2020-01-01")
         expect_archives([n2], spooled + lost)
-        expect(archive(n2, "alice") == [])
+        expect((left := archive(n2, "alice")) == [], left)
 
 
 @case
