@@ -211,7 +211,9 @@ def t16_t17_admission_applies_without_a_restart():
         stack.enter_context(added(node, "acl", name))
         expect(publish() == 403)
         stack.enter_context(added(node, "tlspeer", name, "--ca-certificate", node.pki / "ca.pem"))
-        expect(publish() == 403 and list(findings(node, "phone")) == ["phone.tls"])
+        expect(publish() == 403)
+        expected = ["phone.tls", "phone.status"]  # the peer has no TLS port, so OPTIONS fails
+        wait_for("the findings", lambda: list(findings(node, "phone")) == expected, 30)
         select = ("tlscontext", "update", "default", "--peer-subject", telephony().address)
         stack.callback(node.ctl, *select)
         node.ctl(*select, "--peer-subject", name)
