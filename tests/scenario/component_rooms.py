@@ -100,6 +100,8 @@ def its_rooms_survive_a_resumption_on_another_node():
 @case
 def unread_messages_outlast_its_connection():
     nodes = configured()
+    # meet() would leave a ping unanswered, and the server sends one ping at a time.
+    nodes[1].ctl("setting", "set", "xmpp.component_ping", "false")
     room, gateway, alice = meet(nodes, "unread")
     nodes[1].ctl("setting", "set", "xmpp.component_ping", "true")
     alice.send(groupchat(alice.jid, room, "to the room"))
