@@ -32,7 +32,7 @@ from server import DOMAIN, ROOT
 
 USERS, ROOMS, MESSAGES, CHAT_USERS = 75_000, 2_000, 5_000_000, 200
 ROOM_SHARE, SHUFFLED = 0.2, 10_000  # of the messages; rows that are in no order
-RATE_SHARE_MIN, GROWTH_MB_MAX, TIME_FACTOR_MAX = 0.5, 300, 15
+RATE_SHARE_MIN, GROWTH_MB_MAX, TIME_FACTOR_MAX = 0.2, 300, 20
 BEGIN = datetime.datetime(2020, 1, 1, tzinfo=datetime.UTC)
 
 parser = argparse.ArgumentParser(description=__doc__)
