@@ -19,11 +19,11 @@ static struct span node_subject_text(const X509_NAME *subject, int nid)
 /* Decodes exactly size bytes from lower-case hex. */
 static int node_subject_bytes(struct span hex, uint8_t *ret_bytes, size_t size)
 {
-    static const char digits[16] = "0123456789abcdef"; /* no NUL, which memchr() would match */
+    static const char digits[] = "0123456789abcdef";
     if (hex.size != 2 * size)
         return ERR_DENIED;
     for (size_t i = 0; i < hex.size; i++) {
-        const char *digit = memchr(digits, hex.ptr[i], sizeof(digits));
+        const char *digit = memchr(digits, hex.ptr[i], sizeof(digits) - 1); /* not the NUL */
         if (!digit)
             return ERR_DENIED;
         ret_bytes[i / 2] = (uint8_t)(ret_bytes[i / 2] << 4 | (digit - digits));
