@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Writes a CycloneDX 1.5 bill of materials for each package of a release, and for its image.
 

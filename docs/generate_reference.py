@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Writes the generated pages of docs/reference, the keys of presenced.yaml(5), and the tables of
 settings in docs/start/install.md.

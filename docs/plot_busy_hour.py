@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Draws uninvolved users' p99 in each burst of `tests/bench/workday.py bursts` as an SVG file.
 

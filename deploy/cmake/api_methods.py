@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Writes the C types of the admin API's methods, as proto/rpc/rpc_typed.h describes them: a
 header NAME.rpc.h for each NAME.proto, and api_methods.c.

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Makes the tables of proto/rpc/rpc_api.h from the admin API's .proto files: HTTP routes, the
 OpenAPI document, and the descriptors for gRPC reflection.

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Bundles the web console and the web client, and writes them as the tables of
 admin/console/console_assets.h and node/xmpp/web/chat_page.h.

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """The time of a page and of a search over HTTP, with 7,500 and with 75,000 users. The figures go
 to build/bench/admin_api.json."""

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Three nodes with default settings poll every calendar once, against an emulation of Microsoft
 Graph that enforces the documented limits and answers after 200 ms. Half the users are in a meeting.

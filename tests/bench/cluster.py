@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """What a cluster costs and how fast it is, on loopback: tests/bench/README.md.
 

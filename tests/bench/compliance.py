@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """What recording everybody and feeding PostgreSQL costs three nodes, and how fast the feed
 catches up beside COPY of the same rows into the same table.

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """What the conversation list costs: its first page, before and after the archives grow tenfold;
 and a message whose marker sets a read position, beside one with two receipts. Also the first page

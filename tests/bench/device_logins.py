@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """The CPU time of an XMPP login of a user with ten device passwords or none, beside the previous
 release.

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """The first LDAP sync of 75,000 users into three nodes, a second one, and the server CPU of a token
 login beside a SCRAM login. The figures go to build/bench/directory.json.

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """The CPU time of a UDS search in a directory and in a tenth of it, beside the last release.
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Messages in and between two sites of two nodes, with a witness at a third, for this build and the
 previous release. Delays are in round trips. The figures go to build/bench/distance.json."""

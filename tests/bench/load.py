@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Each scenario of the load generator, small, as shipped and under the sanitizers: it runs to
 its end, nothing fails, is lost, doubled or reordered; and a server that dies shows."""

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """`presencectl migrate cisco` into three nodes, beside the rate at which they store chat messages.
 

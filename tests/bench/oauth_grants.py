@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """The CPU time of an OAuth code grant with an LDAP bind, beside the last release in one run.
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """A node whose peers have a million users: its memory, its disk, and the CPU time of searches
 beside that with 75,000 users. The peers are synthetic, and have 75,000 users each."""

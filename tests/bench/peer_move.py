@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Other users' messages to a peer while a user with a long archive moves, and during a directory
 sync, for this build and the previous release. The figures go to build/bench/peer_move.json."""

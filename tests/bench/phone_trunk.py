@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """How long a restarted telephony cluster takes to publish all its users again, over TLS.
 

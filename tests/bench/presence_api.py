@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """The admin API's presence on three nodes: the working day's CPU for a status change with ten
 readers of all events and with none, beside the previous release, and the time to read 1,000 users

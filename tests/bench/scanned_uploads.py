@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """A node's peak memory while c-icap and ClamAV scan a small upload, and one that is far larger."""
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """SIP presence beside Debian's Kamailio, driven by SIPp as a trunk. The figures go to
 build/bench/sip.json.

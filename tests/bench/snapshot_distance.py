@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Copies between two sites 80 ms apart, with and without 1 % loss: a snapshot and an upload, for
 this build and the previous release, beside one plain TCP stream on the same link. The figures go

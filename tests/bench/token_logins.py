@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """The CPU time of an XMPP login with a telephony cluster's token, beside a release in one run.
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """One `user import` of users with 100 contacts into three nodes, beside the previous release."""
 

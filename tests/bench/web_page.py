@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """The web client's main-thread CPU time until it is usable, and its bytes, beside a release's.
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """How long AXL, UDS and the user check take with 75,000 users in both clusters, one node each.
 

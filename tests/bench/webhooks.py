@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """The time and memory for a webhook's post of 500 and of 5,000 alerts, and other users' latency
 during such posts. The figures go to build/bench/webhooks.json."""

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """A working day on three nodes, beside the previous release and three ejabberd nodes: statuses
 at an office's pace (paced), five operations of real clients (day), the same nodes under bare loads

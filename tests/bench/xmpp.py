@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """presenced against ejabberd and Prosody, in one run: tests/bench/README.md.
 

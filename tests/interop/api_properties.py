@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """A call changes only what its caller set: properties of the routes in /openapi.json, with clients
 from openapi-python-client, grpcio-tools and OpenAPI Generator.

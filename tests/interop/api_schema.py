@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Schemathesis against /openapi.json, and grpcurl by reflection. Schemathesis comes from PyPI, and
 grpcurl from conda-forge.

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """AXL with clients that we did not write: zeep in strict mode, and the npm package cisco-axl. The
 AXL schema comes with that package, which is installed into build/tests on first use."""

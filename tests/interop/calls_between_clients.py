@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Calls between Chromium, Firefox and Dino, in which each side adds and removes video."""
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Cisco's tables are loaded into PostgreSQL, dumped by psql and migrated; slixmpp then sees the
 rooms and the history."""

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """The manual's pages on webhooks and bots in the example company, and biboumi in a failover."""
 

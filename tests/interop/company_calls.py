@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Calls of the web client in the example company: through coturn, with a failover, to StanzaJS."""
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Stock clients chat behind the example company's load balancer through faults in random order.
 PRESENCED_SEED repeats a run's choices, and PRESENCED_COUNT is how often each fault occurs."""

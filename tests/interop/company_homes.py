@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Asks every interface of two central clusters, inside and through the edge, about a user of
 each, a moved user and nobody. Each must serve the user or name the home."""

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """The example company's operator makes mistakes while people chat, and corrects them within the
 grace period. PRESENCED_SEED repeats a run's choices."""

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """An administrator of a pair runs the commands of failover.md, pair.md and backup.md."""
 

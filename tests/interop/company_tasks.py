@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """The 32 tasks and claims of Cisco's chapter "Configure Centralized Deployment", one case each,
 in the example company with two central clusters. The cases share the company."""

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """The feed of the compliance record to Debian's PostgreSQL: its rows, and that each arrives once
 whatever fails."""

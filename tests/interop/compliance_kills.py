@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Every kind of message over every path, under a hold, is once in PostgreSQL and once in the
 export, although nodes are killed and the database restarts. PRESENCED_KILLS (30) is their number.

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Gajim and Dino, which people chat with, on a screen that nobody sees: they find the server by DNS,
 and talk to each other. PRESENCED_PICTURES=FOLDER

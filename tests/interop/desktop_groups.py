@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Debian 13's Gajim and Dino each create a group, whose messages reach an offline member."""
 

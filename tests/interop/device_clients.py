@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """One login on every device of the example company. With single sign-on only, a user logs in to
 the web client at Keycloak, and makes device passwords for Dino, go-sendxmpp and baresip."""

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Federation of a three-node cluster with Debian's Prosody and ejabberd, across a node kill."""
 

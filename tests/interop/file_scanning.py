@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Uploads are scanned by c-icap and ClamAV (RFC 3507), also while those fail."""
 

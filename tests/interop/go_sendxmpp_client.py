@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """go-sendxmpp: a one-shot client that signs in with PLAIN under TLS, as scripts do."""
 import json

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Single sign-on in Chromium at Debian's SimpleSAMLphp and at npm oidc-provider."""
 

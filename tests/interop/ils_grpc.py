@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """python3-grpcio as a caller of a hub's ILS port, written from ils.proto and
 docs/deploy/ils.md."""

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """JsSIP over a WebSocket (RFC 7118): registration, messages and presence."""
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """The commands of docs/deploy/sso.md against Keycloak: logins, second factors, and logout.
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """The libraries' own faults in tested-clients.md, shown against Prosody.
 If a case fails with a newer library, remove its note and its workaround."""

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Users move from a real ejabberd and a real Prosody: clients see the same before and after."""
 import shutil

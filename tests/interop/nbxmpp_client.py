@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """nbxmpp, the library under Gajim, against a running node: over TCP, and over a WebSocket."""
 import hashlib

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Unchanged outside libraries against OAuth, EPASSoap and the SASL mechanisms: Authlib, jwcrypto,
 zeep in strict mode, libxml2's schema validator and slixmpp."""

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """python3-grpcio against the generic methods of configuration objects (object.proto)."""
 import pathlib

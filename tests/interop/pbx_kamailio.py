@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Kamailio as a PBX that publishes real calls with pua_dialoginfo, and as a proxy that
 authenticates its clients."""

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """python3-grpcio as a peer cluster, written from peering.proto and docs/deploy/peering.md
 alone."""

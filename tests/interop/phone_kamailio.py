@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Kamailio's presence server as a presence gateway, and as the destination of a publish trunk."""
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """The Presence Web Service on three nodes, driven by requests, curl and zeep."""
 

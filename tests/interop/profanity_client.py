@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """profanity, a client people chat with, in a terminal; the other side is another one."""
 import functools

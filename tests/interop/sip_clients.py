@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """baresip and linphone register, publish, watch and chat with an XMPP user, directly and through
 Kamailio as a proxy. linphone also watches its contacts as a list on the server."""

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """slixmpp's rooms (its plugin xep_0045): what it waits for has to come, in the order it expects."""
 import asyncio

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Smack, the Java library under Spark and many Android clients. Each case is a method of
 smack/SmackClient.java."""

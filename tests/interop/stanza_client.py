@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Stanza, a library of web pages that speaks BOSH and WebSocket and knows how to look for people."""
 import json

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """python3-grpcio, a gRPC client nobody here wrote, against the admin API.
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """tsung, a load generator in Erlang, plays people who come, talk and go: for half a minute, by name
 (--long) for a quarter of an hour. Any error it counts is a failure."""

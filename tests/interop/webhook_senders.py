@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Real senders post to a webhook: Alertmanager, GitLab's library, Slack's SDK, Apprise."""
 

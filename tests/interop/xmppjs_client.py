@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """xmpp.js, which signs in by SASL2 with Bind 2 and comes back with a token, against a running
 node; and its library for components. They come from npm, once, into build/tests."""

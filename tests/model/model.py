@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Searches the model of messages, sessions and resumption: every state that its rules allow, and
 that each mutant is refuted. README.md says what is modelled and what each mutant breaks.

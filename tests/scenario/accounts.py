@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Accounts as their users find, make, remove and move them: search (XEP-0055), registration
 (XEP-0077), and the portable format of XMPP servers (XEP-0227)."""

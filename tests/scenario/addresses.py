@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Nodes find each other by name or through seeds after their addresses change; listening and
 advertising are separate. PRESENCED_SEED and PRESENCED_COUNT set the random renumberings."""

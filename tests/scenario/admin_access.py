@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Administrators' tokens, certificates and logins, and the audit trail, on a pair of nodes."""
 

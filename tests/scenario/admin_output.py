@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """The admin API's lists are complete and in pages, and presencectl keeps users' text as text."""
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Administrators with an XMPP client (XEP-0050, XEP-0133): who may, what each command does, what
 everybody is told; and what `presencectl` has for the same."""

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Administration of a whole cluster from any of its nodes: what users are told, where a message is, who is
 disabled."""

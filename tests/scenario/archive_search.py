@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Users search their own archives and their rooms' (XEP-0431), and retract messages (XEP-0424)."""
 

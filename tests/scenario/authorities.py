@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Replacing the cluster's CA and the peering CA: nobody is locked out, nothing is lost, and a copy
 of a data directory from before is worthless."""

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Several nodes, one presence service: people on different nodes see each other and talk, and
 nobody notices when the node of a client dies.

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """AXL against a running cluster: roles, faults, lists, assignment, parameters and SQL. The shape of
 the replies is checked against the schema in tests/interop/axl_clients.py."""

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Lines of a telephony cluster through AXL: partitions, users and Do Not Disturb."""
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """What is left when everything is gone, or nearly: a backup taken while people write becomes a new
 cluster; and one node goes on without the others."""

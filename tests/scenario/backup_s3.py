@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Backups to S3, against SeaweedFS: paged listings, throttling, refused keys and damage."""
 

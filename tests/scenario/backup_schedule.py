@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Backups that the cluster takes by itself, to a directory and to OpenSSH: what they hold, what
 they send, who takes them, and what a failure says and leaves."""

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """SFTP with OpenSSH's algorithms, host keys and formats of private keys."""
 

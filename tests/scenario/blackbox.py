@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """The store seen from outside alone: clients of all nodes put, swap, append, add and read, while nodes
 are killed, frozen, cut off, replaced, restarted, short of room and wrong about the time. What they

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Table files, bulk jobs, and jobs across a leader change, on three nodes."""
 import contextlib

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """`job undo` takes back every kind of bulk job, and leaves what was changed since."""
 

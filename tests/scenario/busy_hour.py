@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Everybody at once: overload slows its source, and loses or refuses nothing.
 How long other users wait is measured by tests/bench/workday.py."""

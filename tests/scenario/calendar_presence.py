@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Calendar presence from Radicale and from emulations of Microsoft Graph and EWS."""
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """The capacity alarm, the disk forecast, `group rebalance`, and the background erasure of a removed
 user's messages, on one pair of nodes."""

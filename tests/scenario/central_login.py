@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Logins in a centralized deployment: users from LDAP, tokens from a telephony cluster, and a
 central cluster of three nodes, of which some fail. Later cases start what earlier ones killed."""

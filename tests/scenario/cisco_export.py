@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Unified CM's export and contact lists, users by file, and jabber-config.xml, on one node.
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """A release, and its manual's installation and upgrades on clean Debian systems, with the nodes
 under systemd.

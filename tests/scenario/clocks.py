@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """One wrong clock dates nothing and stops nobody. A jump of all clocks deletes nothing for a day,
 and one command repairs a cluster whose time is in the future."""

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Several nodes, formed and mended by presencectl alone: who is let in and who is told why not;
 one directory, roster and archive for the users of all nodes; nothing acknowledged lost, nothing

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Three nodes of which one is in trouble: its disk, its memory, its data directory, its version,
 its speed. Each trouble ends as docs/internals/replication.md says, in words, and the others

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Nodes that die, hang and come back: how soon the others agree on it, and what they tell."""
 import json

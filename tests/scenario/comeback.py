@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Clients whose node is gone come back at another one: with a token in place of the password
 (XEP-0484), in one round trip, over the TLS session that they had."""

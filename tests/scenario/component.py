@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """External components (XEP-0114) in a cluster of three: users at any node reach one that is
 connected to any, and it reaches them; who is none, or lies, is turned away."""

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """A component is like a federated server: in our rooms, with its own rooms, and for uploads."""
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """The presence that clients hold: during a call, after a block, and after a node or another
 server has died."""

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """A centralized deployment from empty clusters, by curl alone and by `config apply` alone; and
 config export, diff and completion."""

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Requirements of RFC 6120, RFC 6121 and the XEPs on order and error conditions, and the room
 features that clients discover: avatars, logging and channel search."""

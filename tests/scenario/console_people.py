@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """The console's pages for users, teams, rooms and announcements, with 2,000 users."""
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """LDAP groups in contact lists, as clients see them, and the migration of former shared groups."""
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """The README's container command in a fresh clone of HEAD, under Docker and under Podman.
 

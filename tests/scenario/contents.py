@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """What the server passes on without a thought of its own: for each extension, that it comes out
 as it went in, is in both archives, is copied to the other devices of both, and waits for who is

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """kill -9 while people write: what was acknowledged is there, once, in order; a refused
 resume tells the exact count; what was not acknowledged may be sent again without doubles.

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Crowds that knock and say nothing, floods of wrong passwords, clients that ask and never
 listen: the others notice nothing."""

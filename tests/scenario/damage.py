@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """A damaged state database is reported, never copied, and repaired from another node; the last
 copy is salvaged."""

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """./deploy/demo, the contract that other people's checks run: every verb, twice where it
 must not matter. Needs 127.0.1.1; leaves a demo that was running before alone."""

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Configuration objects, directory entries, several domains and SNI, on three nodes."""
 import base64

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """The largest round trip that the manual states, with loss: chat, and the loss of the leader."""
 import sys

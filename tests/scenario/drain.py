@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Work on a node in the middle of the day: it hands its clients over and stays without any until
 it is called back. Where clients are told to turn to, before and after.

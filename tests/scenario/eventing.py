@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Personal eventing in a cluster: what is published at one node is heard at another, also by who
 comes back after its node was killed."""

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Signing in by certificate (SASL EXTERNAL, XEP-0178): the address in subjectAltName is who
 one is, and nothing else is."""

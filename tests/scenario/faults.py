@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """People talk while nodes are killed, frozen and cut off, one after the other. Their clients go on at
 any node that answers. Nothing acknowledged may be lost, nothing come twice or out of order, nobody

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """XMPP federation between two clusters, and what an incoming stream may and may not do."""
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Two peer clusters federate as one. DNS leads the partner to hq, and Grace's home is eu."""
 

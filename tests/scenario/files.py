@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Uploaded files can be removed, go with their messages, and can be private, also at peers."""
 

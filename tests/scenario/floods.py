@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """One user who does what is allowed, as fast as he can: others go on talking, and each limit that he
 meets has its word. Class S14 of docs/reference/protocol/hostile.md."""

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Unattended formation: nodes with one list of seeds and a shared secret, and no administrator.
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """What the help desk sees of users and their logins. Clients use n2; the commands ask n1."""
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Hostile bytes: each door gives the protocol's own answer, and nobody else notices. A case begins
 with its class in docs/reference/protocol/hostile.md; `hostile.s2` runs all of one."""

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """ILS between telephony clusters, and a central cluster that learns them from a hub."""
 

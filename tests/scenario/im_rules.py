@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """What happens to a stanza, rule by rule, on raw streams: order, counts, inbox, routing,
 carbons."""

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Users who reach for what is another's, or pass for the server, a room or somebody else. A case
 begins with its class in docs/reference/protocol/hostile.md."""

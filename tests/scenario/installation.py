@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """`cmake --install` into a temporary prefix, the version, and the scripts of a release.
 

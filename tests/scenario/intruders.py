@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Who wants in without a right to, or as somebody else. A case begins with its class in
 docs/reference/protocol/hostile.md."""

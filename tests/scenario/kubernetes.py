@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """The Helm chart on a real Kubernetes, by the manual's commands, while stock clients chat.
 

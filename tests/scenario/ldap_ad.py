@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """LDAP sync and bind against Samba as an Active Directory domain controller."""
 import contextlib

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """A wrong filter or a rebuilt directory is noticed first, and can be undone."""
 import pathlib

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """LDAP sync and bind authentication against OpenLDAP. Each case has a subtree and a directory of
 its own, on one node and one slapd."""

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """A team is its LDAP group, a hold outlasts membership, and a sync takes over no local user."""
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Many sessions under AddressSanitizer: sign-in, chat, and every way to end; then a clean
 stop must leave nothing behind (LeakSanitizer decides by the exit code)."""

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """A leaver's access: the credentials that the leaver made, accounts at peers, and restores."""
 

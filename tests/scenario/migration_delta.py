@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Later runs of `migrate cisco`, the forms of dumps, and users who have not moved yet."""
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """One Cisco data set is split into overlapping dumps, which are loaded in any order while people
 chat, administrators change things, and the command or a node is killed. Users and the auditor must

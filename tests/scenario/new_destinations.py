@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """A new destination without its secret: a warning by default, a refusal with the setting, and in
 both modes only for the role admin."""

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """The process as an administrator meets it: exit codes, health, metrics, certificates,
 users by the thousand, settings that apply while it runs."""

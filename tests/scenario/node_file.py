@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Node files and certificates as administrators write them, and a log reader that stalls."""
 import contextlib

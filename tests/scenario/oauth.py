@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """OAuth, EPASSoap sessions and token logins on one node, with good and bad input."""
 import base64

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """What holds for every kind of configuration object: form sections, connection tests, and drift
 from an export."""

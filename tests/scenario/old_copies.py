@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Nodes are set back to old copies, or cloned. No acknowledged message is deleted in silence."""
 import contextlib

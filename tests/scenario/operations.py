@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """An operator's routine: checks, expiries and logs of all nodes, the diagnostic bundle, scripted
 restarts, host names, and changes to a node's address and directory."""

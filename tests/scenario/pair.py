@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """A publisher/subscriber pair without a witness: the survivor serves alone, and its spool is
 committed once when the other node returns."""

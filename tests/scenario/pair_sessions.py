@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """The sessions of a pair resume after a clean stop, and no count goes back after a takeover."""
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """One node of a pair has full service: after its partner's clean stop, or by a takeover."""
 import contextlib

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """`backup restore`: one user, one room or a span of time returns to the running cluster."""
 import contextlib

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Who may change a password over XMPP and UDS, and what the log and the audit trail record."""
 import base64

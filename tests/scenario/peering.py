@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Two peered one-node clusters of one domain: set-up, directory, traffic, rooms, moves, outages."""
 

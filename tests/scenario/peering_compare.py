@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Peer clusters compare users and subscriptions after a restore, and follow accounts."""
 

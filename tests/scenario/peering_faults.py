@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Two peered three-node clusters under random kills and cuts of the link: no acknowledged message
 is lost, doubled or reordered. 3 faults, or 50 with --long; PRESENCED_SEED repeats a run."""

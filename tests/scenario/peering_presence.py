@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """A colleague at a peer cluster: busy lamps, the Presence Web Service, rooms and invisibility."""
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Shared rooms after restores and outages, entries without an answer, and the time of sending.
 Also their entries in the conversation list, their record, and the erasure of shared files."""

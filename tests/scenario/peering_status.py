@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """What the status says of peers: a blocked direction, a missing link, shared names, expiry."""
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Phone presence: gateways and their admission, the publish trunk, back-end subscriptions, DND."""
 

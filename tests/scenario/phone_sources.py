@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Line state from gateways and PBXs: dialogs by ID, shared lines, foreign addresses, back-end
 subscriptions with digest, and sources that die."""

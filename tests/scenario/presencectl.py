@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """presencectl as a person uses it: every verb and option, every form of output, exit codes,
 questions on a terminal, refused rows by line, roles over TLS."""

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """presencectl outlasts slow users, slow files and closed connections, and repeats no request."""
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Privacy lists (XEP-0016) and invisibility (XEP-0126), with the parties on different nodes."""
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Names and photos from an LDAP directory in XMPP clients: at home, at a peer, and elsewhere."""
 

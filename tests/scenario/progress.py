@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """A node that runs but cannot serve: its disk hangs, or its links work in one direction only."""
 import contextlib

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """The public URL without a browser: its routes, the URLs that it hands out, clients' addresses,
 the health check and `check`; directly, and through HAProxy and nginx."""

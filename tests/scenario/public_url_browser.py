@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Chromium behind a firewall that passes only port 443, and the web client when it cannot reach
 OAuth."""

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Push notifications through APNs, FCM and an XEP-0357 service, also across a node kill."""
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Random admin and client operations with boundary values, on three nodes and a peer under ASan.
 

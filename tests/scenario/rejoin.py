@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """A node whose log is damaged or was set back joins again under a new ID; a duplicate does not."""
 import contextlib

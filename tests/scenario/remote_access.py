@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Remote access through deploy/examples/haproxy.cfg, with only its example values replaced, in
 front of a telephony cluster and a central cluster of two nodes."""

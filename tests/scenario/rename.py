@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """People change their address and leave, as their colleagues' clients see it: on three nodes, and
 at a peer cluster."""

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """A restored cluster and the systems around it: it replaces a dead original, takes nothing from
 one that runs, and contacts nothing when it is isolated."""

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """No role leads to a higher one or to another person's messages: sequences of the calls that each
 role may make on names, addresses, passwords and tokens, then a login on each interface."""

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Rooms (XEP-0045) on one node, rule by rule, with a client that says exactly what the test wants."""
 import pathlib

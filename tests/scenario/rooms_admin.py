@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Rooms, teams in rooms, holds and messages through presencectl and the HTTP API."""
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Rooms in a cluster: people at three nodes are in one room, hear the same in the same order, and stay
 inside when the node of some of them is killed."""

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Large rooms on one node: limited presence broadcast, limits by people, the history, private
 messages, and rooms without an archive."""

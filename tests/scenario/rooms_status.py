@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """What rooms keep out of the log: statuses, chat states and send marks. PRESENCED_SEED selects
 another random sequence."""

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """People do at random all that one can do in a room, from three nodes, and change nodes as they like:
 in the end, what each client was told adds up to who is really inside, with which rights."""

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Planted faults that the test suite itself must report: crashes, undefined behaviour and skips.
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """SAML metadata from a URL: key rollovers, and refreshes that fail."""
 

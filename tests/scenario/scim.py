@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """SCIM provisions users and groups as Entra ID and Okta ask, and its tokens reach no further."""
 

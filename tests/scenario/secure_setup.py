@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """`setup --secure` and `--recommended`, the notes of `check` about their values, HSTS, and the
 bounds on callers that have no login or only a sender token."""

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """`presencectl dns` and the checks of _cisco-uds._tcp against a real DNS server."""
 import json

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Sessions and their rights, rule by rule, on raw streams: blocking, CSI, detached sessions
 and takeovers, presence, requests, limits, revocation."""

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """SIP devices that reconnect, sit behind NAT or never publish; their lists and busy lamps."""
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """SIP clients that refuse messages, send CPIM or HTML, or are behind NAT."""
 

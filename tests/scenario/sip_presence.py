@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """The SIP registrar and presence server on one node: REGISTER, PUBLISH, SUBSCRIBE and NOTIFY."""
 import email

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """SIP transports, transactions and admission on one node, and what bad input gets."""
 import pathlib

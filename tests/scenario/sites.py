@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Nodes in several sites: votes, uploads and the leader follow them, and cutting off a site loses
 no acknowledged message or file. PRESENCED_SEED repeats the choices of the random case."""

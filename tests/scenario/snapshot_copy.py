@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Nodes that join or return while clients write: one snapshot is enough, it survives
 interruptions, and a returning node gets the log instead (docs/internals/replication.md). A low

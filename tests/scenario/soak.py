@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Two thousand people for half an hour: they write, change their presence, lose their connections and
 come back, talk in rooms and publish. Nothing may fail, and the memory of the nodes must not grow.

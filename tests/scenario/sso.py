@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Single sign-on with SAML and OpenID Connect: a telephony cluster issues the tokens, and a
 central cluster of two nodes accepts them and has single sign-on of its own."""

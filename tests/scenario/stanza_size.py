@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Stanzas that grow when the server writes them: refused above the limit, delivered below it."""
 

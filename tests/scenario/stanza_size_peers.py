@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Stanzas that fit a log entry but not the queue to a peer cluster are refused, not lost."""
 

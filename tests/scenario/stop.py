@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """A clean stop: clients are told, nothing is lost, the exit code is 0."""
 import pathlib

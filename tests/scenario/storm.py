@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Weather: floods of resumes, a process that stood still, a full disk, a clock that jumps, and
 signals in the middle of it all."""

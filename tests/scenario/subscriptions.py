@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Rosters and subscriptions on the wire: RFC 6121, 2, 3 and Appendix A; M17."""
 import pathlib

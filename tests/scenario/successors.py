@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """A later holder of a name gets nothing of the predecessor's, and a leaver's access ends: in a
 central cluster, its peer and a telephony cluster, which sync one directory at different times."""

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Mentions, pins, file lists, shared read positions and quiet hours, with raw XMPP clients."""
 

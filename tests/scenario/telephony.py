@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """A central cluster and a telephony cluster: key sync, its statuses, and the user check."""
 

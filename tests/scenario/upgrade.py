@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Clusters of earlier releases are upgraded node by node while users write."""
 import contextlib

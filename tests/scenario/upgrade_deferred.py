@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """With defer_upgrade, all nodes run the new programs and can still go back."""
 import contextlib

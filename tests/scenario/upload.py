@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Uploaded files (XEP-0363) in a cluster of three: any node takes and gives them, one of the two
 that have a file may die, and a slot is for one file of one length."""

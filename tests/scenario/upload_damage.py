@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """A damaged upload is never served and is replaced from another node. Every upload gets a
 checksum and a second copy."""

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Ethical walls: each way of contact, rooms, the commands of the manual, and the console."""
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """XMPP for browsers on port 5443: hostile frames get the protocol's own answer, and a page whose
 node is killed goes on at another one, with the same stream."""

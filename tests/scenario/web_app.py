@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """The web client as an app: branding, links, updates, Web Push, and turning calls off."""
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """The web client's logins and failover, in Chromium. erin, frank and wanda get tokens from a
 telephony cluster; the other users exist only in the central cluster, which has no OAuth. The

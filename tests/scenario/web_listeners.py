@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """The node around its web services: ports, kinds of cluster, certificates, readiness for systemd,
 and service without a quorum."""

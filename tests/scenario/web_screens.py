@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Each screen of the web client, light and dark: axe-core finds nothing, and nothing is too wide.
 Also the keyboard, a Korean input method and a phone's width.

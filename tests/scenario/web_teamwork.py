@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """The web client's mentions, pins, saved messages, files, drafts, formatting and quiet times.
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """tsc, eslint and Prettier on the console and the web client, and whether their translations fit
 the English texts. With --format, it only rewrites the sources with Prettier."""

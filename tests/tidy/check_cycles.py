@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Fails when folders call each other in a cycle, or a cycle of modules exceeds its limit.
 

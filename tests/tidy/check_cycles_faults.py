@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Compiles small call graphs and expects check_cycles.py to accept or refuse each."""
 import subprocess

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Plants one fault for each style check in a small tree and sees that it is found, and
 that the same tree without it passes. A check that cannot fail proves nothing."""

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """ruff on all Python files, and mypy on those outside tests/, except python_unchecked.txt.
 
