@@ -9,7 +9,7 @@ import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
-from browser import need_node, tools
+from browser import tools
 from cases import case, expect
 from server import ROOT
 
@@ -18,7 +18,6 @@ TESTS = ROOT / "tests/unit/node/xmpp/web"
 
 @case
 def unit_tests_pass():
-    need_node()
     bundle = subprocess.check_output(
         [f"{tools()}/.bin/esbuild", "--bundle", "--platform=node", "--log-level=warning"],
         input="".join(f'import "{file}";' for file in sorted(TESTS.glob("*.mjs"))).encode(),

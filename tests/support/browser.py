@@ -8,23 +8,16 @@ import shutil
 import subprocess
 import sys
 
-from cases import Skip, expect
+from cases import expect
 from server import ADMIN_PORT, ROOT
 
 sys.path.insert(0, str(ROOT / "deploy/cmake"))
 from web_bundle import install
 
-NODE_MIN = 20
-
 
 def tools():
     """node_modules with everything in the console's lock file."""
     return install(ROOT / "build/tests/console")
-
-
-def need_node():
-    if int(subprocess.check_output(["node", "--version"], text=True)[1:].split(".")[0]) < NODE_MIN:
-        raise Skip(f"install Node.js {NODE_MIN} or later")
 
 
 class Browser:
@@ -37,7 +30,6 @@ class Browser:
         path = path or shutil.which(program)
         packages = "test" if program == "chromium" else "desktop"
         expect(path, f"no {program}: run ./deploy/packages {packages}")
-        need_node()
         self.process = subprocess.Popen(
             [*place, "node", ROOT / "tests/support/browser.mjs", tools(), path, *options],
             text=True,

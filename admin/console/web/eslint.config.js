@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
+import { defineConfig } from "eslint/config";
 import typescript from "typescript-eslint";
 
-export default typescript.config({
+export default defineConfig({
   files: ["**/*.{ts,tsx}"],
   ignores: ["core/messages.ts"], // generated
   extends: [typescript.configs.recommendedTypeChecked],

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Search and export for auditors. Each request is audited, so none is sent until a button is pressed.
+import type { InputHTMLAttributes } from "preact";
 import { useEffect, useId, useRef, useState } from "preact/hooks";
 import { call, type Problem } from "../core/api";
 import { download } from "../core/download";
@@ -237,20 +238,20 @@ function People({ name, title }: { name: string; title: string }) {
 }
 
 function Criteria() {
-  const input = (name: string, title: string, placeholder = "", type = "text") => (
+  const input = (name: string, title: string, kind: InputHTMLAttributes<HTMLInputElement>) => (
     <label>
       {title}
-      <input name={name} type={type} aria-label={title} placeholder={placeholder} />
+      <input name={name} aria-label={title} {...kind} />
     </label>
   );
   return (
     <div class="criteria">
       <People name="users" title={t("Users")} />
       <People name="with" title={t("Other party")} />
-      {input("rooms", t("Rooms"), t("Separated by commas"))}
-      {input("words", t("Words"), t("All must occur"))}
-      {input("since", t("Since"), "", "datetime-local")}
-      {input("until", t("Until"), "", "datetime-local")}
+      {input("rooms", t("Rooms"), { type: "text", placeholder: t("Separated by commas") })}
+      {input("words", t("Words"), { type: "text", placeholder: t("All must occur") })}
+      {input("since", t("Since"), { type: "datetime-local" })}
+      {input("until", t("Until"), { type: "datetime-local" })}
       <label>
         {t("Type")}
         <select name="only" aria-label={t("Type")}>
@@ -265,7 +266,7 @@ function Criteria() {
 
 export function Compliance() {
   const form = useRef<HTMLFormElement>(null);
-  const task = useRef<Task>();
+  const task = useRef<Task>(undefined);
   const [found, setFound] = useState<Found>();
   const [state, setState] = useState<{
     isBusy?: boolean;

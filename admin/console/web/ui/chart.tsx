@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import { useEffect, useRef } from "preact/hooks";
+import { useEffect, useLayoutEffect, useRef } from "preact/hooks";
 import uPlot from "uplot";
 import "uplot/dist/uPlot.min.css";
 import { language } from "../core/i18n";
@@ -52,9 +52,10 @@ export function Chart({
   value: (sample: MetricSample) => number;
 }) {
   const box = useRef<HTMLDivElement>(null);
-  const plot = useRef<uPlot>();
+  const plot = useRef<uPlot>(undefined);
   const values = samples.map(value);
-  useEffect(() => {
+  // With useEffect(), the observer would outlast the element and resize the plot to nothing.
+  useLayoutEffect(() => {
     const element = box.current;
     if (!element) return;
     const created = (plot.current = new uPlot(options(element.clientWidth), [[], []], element));

@@ -191,7 +191,7 @@ export function Search({
   initial?: string;
   search: (text: string) => void;
 }) {
-  const timer = useRef<ReturnType<typeof setTimeout>>();
+  const timer = useRef<ReturnType<typeof setTimeout>>(undefined);
   const typed = (text: string) => {
     clearTimeout(timer.current);
     timer.current = setTimeout(() => search(text.trim()), TYPING_PAUSE_MS);

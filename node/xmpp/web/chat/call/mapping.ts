@@ -32,8 +32,9 @@ function payloadType({
     "payload-type",
     { id, name, clockrate: clockRate, channels: channels > 1 ? channels : undefined },
     [
+      // Jingle has no agreed form for a parameter without a name, such as DTMF's "0-15".
       ...Object.entries(parameters ?? {})
-        .filter(([, value]) => value !== undefined)
+        .filter(([key]) => key !== "")
         .map(([key, value]) => tag("parameter", { name: key, value })),
       ...(rtcpFeedback ?? []).map(({ type, parameter }) =>
         tag("rtcp-fb", {
@@ -48,7 +49,7 @@ function payloadType({
 
 function description(section: string): Tag {
   const media = SDP.getKind(section);
-  const { codecs, headerExtensions } = SDP.parseRtpParameters(section);
+  const { codecs, headerExtensions = [] } = SDP.parseRtpParameters(section);
   const lines = SDP.matchPrefix(section, "a=ssrc:").map(SDP.parseSsrcMedia);
   const sources = [...new Set(lines.map(({ ssrc }) => ssrc))];
   return tag("description", { xmlns: `${APPS}:rtp:1`, media, ssrc: sources[0] }, [
@@ -80,7 +81,7 @@ function description(section: string): Tag {
 }
 
 function transport(section: string, session: string): Tag {
-  const { usernameFragment: ufrag, password: pwd } = SDP.getIceParameters(section, session);
+  const { usernameFragment: ufrag, password: pwd } = SDP.getIceParameters(section, session)!;
   const setup = /^a=setup:(\w+)/m.exec(section + session)?.[1];
   return tag(
     "transport",
@@ -111,7 +112,7 @@ export function toContents(sdp: string, author: Role): Tag[] {
 
 /** Of all media sections, in their order. */
 export function toNames(sdp: string): string[] {
-  return SDP.getMediaSections(sdp).map(SDP.getMid);
+  return SDP.getMediaSections(sdp).map((section) => SDP.getMid(section)!);
 }
 
 export function toGroups(sdp: string): Tag[] {
@@ -215,7 +216,7 @@ function mediaSection(content: Tag, author: Role, setup: string | undefined): st
       id: Number(id),
       uri,
     })),
-  } as SDP.SDPRtpCapabilities);
+  });
   if (!ice) return `${head.replace(" 9 ", " 0 ")}a=mid:${name}\r\na=inactive\r\n`;
   if (!fingerprint) throw new Error("the other client does not offer DTLS-SRTP");
   const sources = all(rtp, "source");

@@ -146,6 +146,7 @@ export function Finder({ children }: { children: ComponentChildren }) {
           id="finder"
           type="search"
           role="combobox"
+          list={undefined} // Preact's types expect one of a search field with this role
           value={typed}
           maxLength={100}
           autocomplete="off"

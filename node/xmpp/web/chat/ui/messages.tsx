@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The scrolling list of messages. It reads more of the archive near either end, and keeps its place meanwhile.
 import { ArrowDown, ArrowUp, AtSign } from "lucide-preact";
-import { useEffect, useLayoutEffect, useMemo, useRef } from "preact/hooks";
+import { useLayoutEffect, useMemo, useRef } from "preact/hooks";
 import { locale, t } from "../i18n";
 import type { Message } from "../model/fold";
 import { dayHeading, daysBetween } from "../model/format";
@@ -103,7 +103,7 @@ function shownIn(list: HTMLElement, messages: Message[]): typeof view.shown {
 function useScrolling(conversation: Conversation) {
   const scroller = useRef<HTMLDivElement>(null);
   /** A message on the screen, and its distance from the top. */
-  const anchor = useRef<{ element: HTMLElement; offset: number }>();
+  const anchor = useRef<{ element: HTMLElement; offset: number }>(undefined);
   const done = useRef({
     target: "",
     messages: [] as Message[],
@@ -160,7 +160,9 @@ function useScrolling(conversation: Conversation) {
     done.scrollRequests = view.scrollRequests;
     measure();
   };
-  useEffect(() => {
+  // useEffect() would disconnect only after the next paint. By then the removal of the list has
+  // counted as a resize, and has cleared what the next conversation put into `view.shown`.
+  useLayoutEffect(() => {
     const observer = new ResizeObserver(restore);
     for (const element of [scroller.current!, scroller.current!.firstElementChild!])
       observer.observe(element);

@@ -64,6 +64,15 @@ test("SDP keeps its lines through Jingle", () => {
   assert.equal(toXml(tag("a", { b: '"<&', c: undefined })), '<a b="&#34;&#60;&#38;"></a>');
 });
 
+test("a parameter without a name is accepted, but not sent", () => {
+  const audio = ["m=audio 9 UDP/TLS/RTP/SAVPF 101", ...VIDEO.slice(1, 7), "a=rtpmap:101 telephone-event/8000", "a=fmtp:101 0-15"];
+  const [content] = toContents(["v=0", ...audio].join("\r\n"), "initiator");
+  const [payload] = content.children[0].children;
+  assert.equal(toXml(payload), '<payload-type id="101" name="telephone-event" clockrate="8000"></payload-type>');
+  payload.children.push(tag("parameter", { name: "", value: "0-15" }));
+  assert.match(toSdp([content], { author: "initiator", version: 1 }), /a=fmtp:101 0-15\r\n/);
+});
+
 test("a content is narrowed to what both parties have", () => {
   const contentOf = (lines) => toContents(["v=0", ...lines].join("\r\n"), "initiator")[0];
   const sdpOf = (content) => toSdp([content], { author: "initiator", version: 1 });
