@@ -5,7 +5,6 @@
  * Threads: the admin loop only. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <sys/socket.h>
 #include <sys/types.h>

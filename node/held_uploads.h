@@ -6,8 +6,6 @@
  * Threads: one at a time. Updates block on the disk. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "base/event/atomic_cell.h"
 #include "base/util/hashmap.h"
 #include "base/util/span.h"

@@ -8,8 +8,6 @@
  * Threads: the main loop. */
 #pragma once
 
-#include <stdbool.h>
-
 struct cluster;
 struct loop;
 struct node_health;

@@ -6,7 +6,6 @@
  * Threads: the main loop. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -101,7 +101,7 @@ static bool preflight_listeners(const struct node_config *config, bool is_runnin
 {
 #define PREFLIGHT_LISTENER(name)                                                               \
     {                                                                                          \
-#name, &config->listeners.name                                                         \
+        #name, &config->listeners.name                                                         \
     }
     const struct {
         const char *key;

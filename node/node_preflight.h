@@ -5,8 +5,6 @@
  * Threads: blocking; the main thread, before the node starts. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "base/util/strbuf.h"
 
 struct node_config;

@@ -4,8 +4,6 @@
  * Threads: the main thread. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "cluster/services/config/node_config.h"
 
 struct worker_set;

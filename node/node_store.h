@@ -2,8 +2,6 @@
 /* What a node does when its store cannot be read or written. */
 #pragma once
 
-#include <stdbool.h>
-
 struct replica;
 struct strbuf;
 

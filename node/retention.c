@@ -9,6 +9,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/mem.h"
 #include "base/util/strbuf.h"
+#include "base/util/utc_time.h"
 #include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/object/audit_row.h"
 #include "cluster/services/pgfeed/pgfeed_state.h"
@@ -227,7 +228,7 @@ static bool retention_trim_record(struct retention *r, uint64_t days)
                                              read_expiry_before_us(r->began_us, days));
     if (trim.before_us == 0)
         return false;
-    if (!r->is_in_record && r->began_us - r->record_began_us >= READ_GRACE_DAY_US) {
+    if (!r->is_in_record && r->began_us - r->record_began_us >= UTC_TIME_DAY_US) {
         r->record_began_us = r->began_us;
         r->record_after = r->imported_after_us = 0;
     }

@@ -10,6 +10,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/container_of.h"
 #include "base/util/mem.h"
+#include "base/util/utc_time.h"
 #include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/object/audit_row.h"
 #include "cluster/transfer/file_sweep.h"
@@ -25,7 +26,6 @@ enum {
     UPLOAD_EXPIRY_SOON_MS = 60000, /* between rounds while the disk is nearly full */
     UPLOAD_EXPIRY_LOOK_MS = 5000,
 };
-#define UPLOAD_EXPIRY_DAY_US (UINT64_C(86400) * 1000000)
 
 struct upload_expiry {
     uv_work_t work;
@@ -129,7 +129,7 @@ static void upload_expiry_due(struct wheel_timer *timer, void *arg)
     f->before_us =
         read_expiry_erasable_us(replica_view(f->config.replica), READ_EXPIRY_FILES,
                                 read_expiry_before_us(now_us, settings.upload_keep_days));
-    f->drafts_before_us = now_us > UPLOAD_EXPIRY_DAY_US ? now_us - UPLOAD_EXPIRY_DAY_US : 0;
+    f->drafts_before_us = now_us > UTC_TIME_DAY_US ? now_us - UTC_TIME_DAY_US : 0;
     f->erasure = read_upload_erasure(replica_view(f->config.replica));
     f->is_working = true;
     (void)uv_queue_work(loop_uv(f->config.loop), &f->work, upload_expiry_work,

@@ -243,8 +243,7 @@ int worker_set_open(struct worker_set *workers, const char *domain, struct strbu
         .load_settings = worker_set_load_settings,
         .nodes_changed = worker_set_nodes_changed,
         .post = workers->config.cluster ? worker_set_post : NULL,
-        .arg = workers
-    };
+        .arg = workers};
     const struct node_config_listener *web = &workers->config.node->listeners.web;
     if (!web->is_enabled)
         web = &workers->config.node->listeners.public_web;

@@ -4,7 +4,6 @@
  * hashmap_hash() of the bare JID. Plain data; zeroed is empty. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/event/atomic_cell.h"

@@ -9,7 +9,6 @@
  * Plain data of one thread, except for the interest table. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -4,7 +4,6 @@
  * Threads: any; it blocks on the disk. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct statedb_view;

@@ -3,7 +3,6 @@
  * replica_status_impair(); cluster/ha/self_check.h decides what follows. Pure. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The numbers are those of NodeReport.impairment in link.proto. Of several reasons, the one

@@ -17,7 +17,6 @@
  * replicator_pair.c does all this. The functions here are pure. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "presenced/store/v1/row.pb-c.h"

@@ -15,7 +15,6 @@
  * Blocks on the disk. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/util/strbuf.h"

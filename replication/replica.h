@@ -14,7 +14,6 @@
  * Threads: any, unless noted. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/util/strbuf.h"

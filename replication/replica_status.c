@@ -5,7 +5,7 @@
 #include "replication/replica_core.h"
 #include "replication/state/statedb.h"
 
-_Static_assert(sizeof(struct impairment_verdict) == sizeof(uint64_t), "it fits one cell");
+static_assert(sizeof(struct impairment_verdict) == sizeof(uint64_t), "it fits one cell");
 
 static void replica_status_read_disk(struct replica *r)
 {

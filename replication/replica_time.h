@@ -4,7 +4,6 @@
  * certificates. Threads: any. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "replication/raft/trusted_time.h"

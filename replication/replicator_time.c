@@ -22,7 +22,8 @@ enum {
     TIME_TRANSFER_MS = 5000,      /* between attempts */
     TIME_ROUND_TRIP_US = 2000000, /* a slower answer says too little */
 };
-#define TIME_MAX_US (UINT64_C(1) << 60) /* keeps sums of times from overflowing */
+/* Keeps sums of times from overflowing. */
+static constexpr uint64_t TIME_MAX_US = UINT64_C(1) << 60;
 
 static struct trusted_time_facts time_facts(const struct replicator *r)
 {

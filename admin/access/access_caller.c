@@ -35,7 +35,7 @@
 #include "replication/replica.h"
 
 #define ACCESS_SESSION_PREFIX "pas_"
-#define ACCESS_SSO_MARK       "s" /* ends the nonce of a single sign-on login; it is no hex digit */
+#define ACCESS_SSO_MARK "s" /* ends the nonce of a single sign-on login; it is no hex digit */
 
 enum { /* hex digits */
        ACCESS_MAC_SIZE = 2 * ACCESS_CALLER_HASH_SIZE,

@@ -11,7 +11,6 @@
  * Threads: the admin loop. The life cycle is that of a services_module. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/util/list.h"

@@ -4,8 +4,6 @@
  * the record when that is read, so records of earlier releases get one too. Pure. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "base/util/arena.h"
 #include "presenced/admin/v1/access.pb-c.h"
 

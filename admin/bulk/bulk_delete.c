@@ -2,6 +2,7 @@
 #include "admin/bulk/bulk_delete.h"
 
 #include "admin/bulk/bulk_rows.h"
+#include "base/util/utc_time.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/directory/directory_address.h"
 #include "cluster/services/directory/directory_grant.h"
@@ -129,7 +130,7 @@ bool bulk_delete_continue(struct job_run *run)
 
 void bulk_delete_finish(struct job_run *run)
 {
-    const unsigned days = (unsigned)(read_grace(run->view).period_us / READ_GRACE_DAY_US);
+    const unsigned days = (unsigned)(read_grace(run->view).period_us / UTC_TIME_DAY_US);
     const bool has_removed = run->job->deleted > 0 && !run->job->dry_run;
 
     if (has_removed && days > 0 && run->job->checkpoint->has_journal)

@@ -7,6 +7,7 @@
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "base/util/decimal.h"
+#include "base/util/utc_time.h"
 #include "base/util/utf8.h"
 #include "cluster/services/config/cluster_settings.h"
 #include "proto/auth/upload_slot.h"
@@ -62,7 +63,7 @@ static const char *list_state(const struct statedb_view *view, const Store__Uplo
         return "unknown";
     cluster_settings_get(&settings, view);
     return settings.upload_keep_days > 0 &&
-                   row->stamp_us + settings.upload_keep_days * READ_GRACE_DAY_US <
+                   row->stamp_us + settings.upload_keep_days * UTC_TIME_DAY_US <
                        monoclock_earliest_us()
                ? "expired"
                : "available";

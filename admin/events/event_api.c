@@ -22,8 +22,8 @@ enum {
     EVENT_API_QUEUED_MAX = 256 << 10, /* bytes; beyond them a reader gets no events */
     EVENT_API_STALL_MS = 10000,       /* and after this time it is dropped */
 };
-_Static_assert(EVENT_API_SECONDS_MAX * 1000 < PRESENCE_SOURCE_WATCH_MS,
-               "a watch outlasts its stream");
+static_assert(EVENT_API_SECONDS_MAX * 1000 < PRESENCE_SOURCE_WATCH_MS,
+              "a watch outlasts its stream");
 
 /* In the call's arena. */
 struct event_api_stream {

@@ -5,7 +5,6 @@
  * Threads: the admin loop. Get the source from admin_hooks.presence for each use. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "base/util/span.h"

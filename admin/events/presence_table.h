@@ -6,7 +6,6 @@
  * Single-threaded. A zeroed table is empty. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/util/hashmap.h"

@@ -128,14 +128,15 @@ static void grpc_reflection_begin(struct rpc_call *call, const ProtobufCMessage 
 }
 
 #define REFLECTION_METHOD(version)                                                             \
-    {                                                                                          \
-        .path = "/grpc.reflection." version ".ServerReflection/ServerReflectionInfo",          \
-        .in = &grpc__reflection__v1__server_reflection_request__descriptor,                    \
-        .out = &grpc__reflection__v1__server_reflection_response__descriptor,                  \
-        .kind = RPC_KIND_CLIENT_STREAM, .role = RPC_ROLE_VIEWER, .is_for_tokens = true,        \
-        .handle = grpc_reflection_begin, .received = grpc_reflection_received,                 \
-        .message_max = REFLECTION_REQUEST_SIZE                                                 \
-    }
+    {.path = "/grpc.reflection." version ".ServerReflection/ServerReflectionInfo",             \
+     .in = &grpc__reflection__v1__server_reflection_request__descriptor,                       \
+     .out = &grpc__reflection__v1__server_reflection_response__descriptor,                     \
+     .kind = RPC_KIND_CLIENT_STREAM,                                                           \
+     .role = RPC_ROLE_VIEWER,                                                                  \
+     .is_for_tokens = true,                                                                    \
+     .handle = grpc_reflection_begin,                                                          \
+     .received = grpc_reflection_received,                                                     \
+     .message_max = REFLECTION_REQUEST_SIZE}
 
 static const struct rpc_method grpc_reflection_methods[] = {REFLECTION_METHOD("v1"),
                                                             REFLECTION_METHOD("v1alpha")};

@@ -8,8 +8,6 @@
  * Threads: the admin loop. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "proto/rpc/rpc_call.h"
 
 bool rest_call_has_path(const struct http_msg *m);

@@ -42,7 +42,7 @@ struct backup_ask {
 enum {
     BACKUP_HASHED_MANIFEST_MAX = RPC_MESSAGE_SIZE_MAX / 8 * 7,
 };
-#define BACKUP_HASHED_SIZE_MAX (UINT64_C(16) << 30)
+static constexpr uint64_t BACKUP_HASHED_SIZE_MAX = UINT64_C(16) << 30;
 
 /* Retry while busy: an older checkpoint is replaced only after it has been idle for a while. */
 enum {

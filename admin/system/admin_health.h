@@ -3,8 +3,6 @@
  * other machines. Threads: admin_health_ready() any; the rest the admin loop. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "base/util/strbuf.h"
 #include "cluster/ha/admission.h"
 #include "cluster/services/core/services_module.h"

@@ -3,7 +3,6 @@
  * node sends to the others. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -5,6 +5,7 @@
 
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
+#include "base/util/utc_time.h"
 #include "cluster/services/config/cluster_settings.h"
 #include "cluster/transfer/file_sweep.h"
 #include "replication/read/policy_precedence.h"
@@ -236,7 +237,7 @@ int retention_size_count(const struct retention_size_query *query, struct arena 
     READ_OWNED Store__GraceRow *row = NULL;
 
     admin__retention_size__init(ret_size);
-    ret_size->grace_days = (uint32_t)(read_grace(c.view).period_us / READ_GRACE_DAY_US);
+    ret_size->grace_days = (uint32_t)(read_grace(c.view).period_us / UTC_TIME_DAY_US);
     int rc = cluster_settings_load(&c.present, c.view);
     if (rc < 0 || (!query->settings && (rc = read_grace_row(c.view, &row)) != 1))
         return rc;

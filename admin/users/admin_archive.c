@@ -5,6 +5,7 @@
 #include "admin/users/admin_room.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
+#include "base/util/utc_time.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/core/services_propose.h"
 #include "cluster/services/directory/archive_policy.h"
@@ -347,7 +348,7 @@ static void admin_archive_purge(struct rpc_call *call,
         return;
     const uint64_t period_us = read_grace(services_context_view(call)).period_us;
     admin__purge_archive_response__init(answer);
-    answer->grace_days = request->erase ? 0 : (uint32_t)(period_us / READ_GRACE_DAY_US);
+    answer->grace_days = request->erase ? 0 : (uint32_t)(period_us / UTC_TIME_DAY_US);
     purge->before_us = request->before_us ? request->before_us : monoclock_wall_us();
     purge->is_final = request->erase;
     if (answer->grace_days > 0)

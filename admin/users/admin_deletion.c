@@ -8,6 +8,7 @@
 #include "admin/users/deletion_restore.h"
 #include "base/sys/log.h"
 #include "base/util/decimal.h"
+#include "base/util/utc_time.h"
 #include "base/util/utf8.h"
 #include "cluster/services/config/setting_level.h"
 #include "cluster/services/core/services_context.h"
@@ -89,7 +90,7 @@ static void deletion_list(struct rpc_call *call, const Admin__ListDeletionsReque
         return;
     }
     const struct read_grace grace = read_grace(services_context_view(call));
-    answer.grace_days = (uint32_t)(grace.period_us / READ_GRACE_DAY_US);
+    answer.grace_days = (uint32_t)(grace.period_us / UTC_TIME_DAY_US);
     answer.deletions = arena_zeroed(&call->arena, max * sizeof(void *));
     READ_EACH (read_removal_list, it, services_context_view(call), 0, true, &rc) {
         if (it.row->is_from_backup || it.row->peer ||

@@ -9,7 +9,6 @@
  * Threads: mailbox_post() and mailbox_reply() from any; the rest on the owning loop only. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <uv.h>
 

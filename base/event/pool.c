@@ -4,7 +4,6 @@
 #include <assert.h>
 #include <pthread.h>
 #include <signal.h>
-#include <stdbool.h>
 
 #include "base/event/loop.h"
 #include "base/event/thread_nice.h"

@@ -11,10 +11,7 @@ struct rwlock {
 };
 
 /* For a static lock, in place of rwlock_init(). */
-#define RWLOCK_INITIALIZER                                                                     \
-    {                                                                                          \
-        PTHREAD_RWLOCK_WRITER_NONRECURSIVE_INITIALIZER_NP                                      \
-    }
+#define RWLOCK_INITIALIZER {PTHREAD_RWLOCK_WRITER_NONRECURSIVE_INITIALIZER_NP}
 
 static inline void rwlock_init(struct rwlock *l)
 {

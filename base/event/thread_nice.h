@@ -4,8 +4,6 @@
  * starved by its own helpers. Threads: any. */
 #pragma once
 
-#include <stdbool.h>
-
 /* Sets the calling thread's nice value to the main thread's plus `by` (1 to 19). */
 void thread_nice_thread(int by);
 

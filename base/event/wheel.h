@@ -9,7 +9,6 @@
  * Single-threaded: a loop's wheel belongs to that loop. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

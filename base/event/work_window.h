@@ -12,7 +12,6 @@
  * Pure: plain data; a zeroed struct is valid once work_window_advance() has been called. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum {

@@ -16,7 +16,6 @@
 #pragma once
 
 #include <openssl/ssl.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "base/event/loop.h"

@@ -3,7 +3,6 @@
  * IPv4 addresses are stored as IPv4-mapped IPv6 addresses (RFC 4291, 2.5.5.2). Pure. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/util/span.h"

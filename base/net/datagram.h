@@ -6,7 +6,6 @@
  * Threads: the loop's own thread (or before it runs). */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/socket.h>
 

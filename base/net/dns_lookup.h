@@ -7,7 +7,6 @@
  * an answer), ERR_INVALID (bad servers or name). Threads: any. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -5,7 +5,6 @@
  * Threads: the loop's own thread only. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct loop;

@@ -13,7 +13,6 @@
 #pragma once
 
 #include <openssl/ssl.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/net/tls_pem.h"

@@ -7,7 +7,6 @@
 #pragma once
 
 #include <openssl/ssl.h>
-#include <stdbool.h>
 
 #include "base/util/strbuf.h"
 

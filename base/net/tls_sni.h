@@ -8,7 +8,6 @@
 #pragma once
 
 #include <openssl/ssl.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/util/strbuf.h"

@@ -4,7 +4,6 @@
  * machine. Blocks like dns_lookup.h. Threads: any. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -8,8 +8,6 @@
  * Threads: each has its own flag. */
 #pragma once
 
-#include <stdbool.h>
-
 #define FAILED_READ_TEXT "this node cannot read a part of its store"
 
 void failed_read_note(void);

@@ -7,8 +7,6 @@
  * Threads: any, after fd_budget_set(). */
 #pragma once
 
-#include <stdbool.h>
-
 enum fd_budget_class {
     FD_BUDGET_CLIENT, /* connections of clients and other servers, and their files */
     FD_BUDGET_NODE,   /* links, administrators and outgoing connections, which get more */

@@ -21,7 +21,6 @@
  * second and takes 128 MiB. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/util/cursor.h"

@@ -13,7 +13,6 @@
  * Threads: any; a line is written atomically. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -7,7 +7,6 @@
  * Threads: any; start and stop from the main thread. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/util/span.h"

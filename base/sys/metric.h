@@ -15,7 +15,6 @@
  * Threads: any. Metrics live as long as the process. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/util/strbuf.h"

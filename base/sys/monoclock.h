@@ -3,7 +3,6 @@
  * callers get here. Threads: any. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* CLOCK_BOOTTIME: monotonic, counts suspended time, and is not comparable between machines. */

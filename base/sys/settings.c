@@ -2,6 +2,7 @@
 #include "base/sys/settings.h"
 
 #include <assert.h>
+#include <stdckdint.h>
 #include <stdlib.h>
 
 #include "base/util/cleanup.h"
@@ -127,7 +128,8 @@ static int setting_parse_units(struct span text, const struct unit *units, const
     }
     for (const struct unit *u = units; u->name; u++)
         if (span_is(left, u->name)) {
-            *ret_number = number > UINT64_MAX / u->worth ? UINT64_MAX : number * u->worth;
+            if (ckd_mul(ret_number, number, u->worth))
+                *ret_number = UINT64_MAX;
             return 0;
         }
     if (left.size == 0 && number == 0) {

@@ -13,7 +13,6 @@
  * Single-threaded, pure. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -48,13 +47,15 @@ struct settings_table {
 
 /* The offset of a field. A field of another type than c_type does not compile. */
 #define SETTINGS_OFFSET(type, field, c_type)                                                   \
-    _Generic(((type *)NULL)->field, __typeof__(c_type) : offsetof(type, field))
+    _Generic(((type *)NULL)->field, typeof(c_type): offsetof(type, field))
 #define SETTINGS_FIELD(type_, field_, c_type_, kind_, name_, standard_, help_, ...)            \
-    {                                                                                          \
-        .name = (name_), .help = (help_), .type = (kind_),                                     \
-        .offset = SETTINGS_OFFSET(type_, field_, c_type_),                                     \
-        .capacity = sizeof(((type_ *)NULL)->field_), .standard = (standard_), __VA_ARGS__      \
-    }
+    {.name = (name_),                                                                          \
+     .help = (help_),                                                                          \
+     .type = (kind_),                                                                          \
+     .offset = SETTINGS_OFFSET(type_, field_, c_type_),                                        \
+     .capacity = sizeof(((type_ *)NULL)->field_),                                              \
+     .standard = (standard_),                                                                  \
+     __VA_ARGS__}
 #define SETTINGS_U32(type, field, name, standard, min_, max_, help)                            \
     SETTINGS_FIELD(type, field, uint32_t, SETTINGS_TYPE_U32, name, standard, help,             \
                    .min = (min_), .max = (max_))

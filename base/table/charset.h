@@ -2,8 +2,6 @@
 /* Converts a text file to UTF-8. One encoding is chosen for the whole file. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "base/util/strbuf.h"
 
 /* The encoding is, in this order: that of a byte order mark; `encoding` (an iconv name, or

@@ -3,7 +3,6 @@
  * allocator). */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum { ALLOCATOR_DECAY_MS = 1000 };

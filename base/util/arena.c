@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "base/util/arena.h"
 
-#include <stdalign.h>
-
 #include "base/util/mem.h"
 
 enum { ARENA_BLOCK_SIZE = 2048 }; /* most stanzas fit in one block */

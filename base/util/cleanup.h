@@ -12,7 +12,7 @@
  * does nothing. */
 #define STEAL(ptr)                                                                             \
     __extension__({                                                                            \
-        __typeof__(ptr) stolen_ = (ptr);                                                       \
+        typeof(ptr) stolen_ = (ptr);                                                           \
         (ptr) = NULL;                                                                          \
         stolen_;                                                                               \
     })

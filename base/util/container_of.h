@@ -12,16 +12,16 @@
 /* clang-format off */
 #define CONTAINER_OF(ptr, type, member)                                                        \
     _Generic((ptr),                                                                            \
-        __typeof__(((type *)0)->member) *:                                                     \
+        typeof(((type *)0)->member) *:                                                         \
             (type *)(void *)((char *)(ptr) - offsetof(type, member)),                          \
-        const __typeof__(((type *)0)->member) *:                                               \
+        const typeof(((type *)0)->member) *:                                                   \
             (const type *)(const void *)((const char *)(ptr) - offsetof(type, member)))
 /* clang-format on */
 
 /* The same, but NULL for NULL. */
 #define CONTAINER_OF_OR_NULL(ptr, type, member)                                                \
     __extension__({                                                                            \
-        __auto_type member_ = (ptr);                                                           \
+        auto member_ = (ptr);                                                                  \
         member_ ? CONTAINER_OF(member_, type, member) : NULL;                                  \
     })
 /* NOLINTEND(bugprone-macro-parentheses) */

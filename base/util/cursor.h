@@ -6,7 +6,6 @@
  * once at the end. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

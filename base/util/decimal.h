@@ -2,6 +2,7 @@
 /* Decimal numbers in text: digits only, no sign or whitespace. */
 #pragma once
 
+#include <stdckdint.h>
 #include <stdint.h>
 
 #include "base/util/arena.h"
@@ -18,9 +19,8 @@ static inline int decimal_u64(struct span text, uint64_t *ret_number)
         if (text.ptr[i] < '0' || text.ptr[i] > '9')
             return ERR_INVALID;
         const unsigned digit = (unsigned)(text.ptr[i] - '0');
-        if (number > (UINT64_MAX - digit) / 10)
+        if (ckd_mul(&number, number, 10) || ckd_add(&number, number, digit))
             return ERR_INVALID;
-        number = number * 10 + digit;
     }
     *ret_number = number;
     return 0;

@@ -18,19 +18,16 @@
 /* Loops that declare VAR. In the SAFE ones, the body may remove or free VAR, but no other
  * element. */
 #define SLIST_EACH(var, head, field)                                                           \
-    for (__typeof__(*SLIST_FIRST(head)) *var = SLIST_FIRST(head); var;                         \
-         var = SLIST_NEXT(var, field))
+    for (typeof(*SLIST_FIRST(head)) *var = SLIST_FIRST(head); var; var = SLIST_NEXT(var, field))
 #define LIST_EACH(var, head, field)                                                            \
-    for (__typeof__(*LIST_FIRST(head)) *var = LIST_FIRST(head); var;                           \
-         var = LIST_NEXT(var, field))
+    for (typeof(*LIST_FIRST(head)) *var = LIST_FIRST(head); var; var = LIST_NEXT(var, field))
 #define TAILQ_EACH(var, head, field)                                                           \
-    for (__typeof__(*TAILQ_FIRST(head)) *var = TAILQ_FIRST(head); var;                         \
-         var = TAILQ_NEXT(var, field))
+    for (typeof(*TAILQ_FIRST(head)) *var = TAILQ_FIRST(head); var; var = TAILQ_NEXT(var, field))
 #define LIST_EACH_SAFE(var, head, field)                                                       \
-    for (__typeof__(*LIST_FIRST(head)) *var = LIST_FIRST(head), *var##_next = NULL;            \
+    for (typeof(*LIST_FIRST(head)) *var = LIST_FIRST(head), *var##_next = NULL;                \
          var && (var##_next = LIST_NEXT(var, field), 1); var = var##_next)
 #define TAILQ_EACH_SAFE(var, head, field)                                                      \
-    for (__typeof__(*TAILQ_FIRST(head)) *var = TAILQ_FIRST(head), *var##_next = NULL;          \
+    for (typeof(*TAILQ_FIRST(head)) *var = TAILQ_FIRST(head), *var##_next = NULL;              \
          var && (var##_next = TAILQ_NEXT(var, field), 1); var = var##_next)
 
 /* Whether an element is in a list. It must start zeroed, and leave by LIST_UNLINK unless it is
@@ -54,18 +51,17 @@
 #define TAILQ_TAIL(head, field)                                                                \
     (TAILQ_EMPTY(head)                                                                         \
          ? NULL                                                                                \
-         : CONTAINER_OF((head)->tqh_last, __typeof__(*TAILQ_FIRST(head)), field.tqe_next))
+         : CONTAINER_OF((head)->tqh_last, typeof(*TAILQ_FIRST(head)), field.tqe_next))
 #define TAILQ_BEFORE(head, elm, field)                                                         \
     ((elm) == TAILQ_FIRST(head)                                                                \
          ? NULL                                                                                \
-         : CONTAINER_OF((elm)->field.tqe_prev, __typeof__(*TAILQ_FIRST(head)),                 \
-                        field.tqe_next))
+         : CONTAINER_OF((elm)->field.tqe_prev, typeof(*TAILQ_FIRST(head)), field.tqe_next))
 
 /* Unlinks item from a chain of plain `next` pointers, which must contain it. first is the
  * address of the pointer to the chain's first element. item's own link is unchanged. */
 #define CHAIN_REMOVE(first, item, next)                                                        \
     do {                                                                                       \
-        __typeof__(first) link_ = (first);                                                     \
+        typeof(first) link_ = (first);                                                         \
         while (*link_ != (item))                                                               \
             link_ = &(*link_)->next;                                                           \
         *link_ = (item)->next;                                                                 \

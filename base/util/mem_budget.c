@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "base/util/mem_budget.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdlib.h>
 

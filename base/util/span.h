@@ -6,7 +6,6 @@
  * non-NULL ptr. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <string.h>
 

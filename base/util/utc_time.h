@@ -8,6 +8,8 @@
 
 enum { UTC_TIME_SIZE = 40 }; /* holds any time in any layout, and the NUL */
 
+static constexpr uint64_t UTC_TIME_DAY_US = UINT64_C(86400) * 1000000;
+
 enum utc_time_layout {
     UTC_TIME_RFC3339,    /* 2027-01-31T14:05:09Z */
     UTC_TIME_RFC3339_MS, /* 2027-01-31T14:05:09.012Z */

@@ -3,7 +3,6 @@
  * log entry (replication/state/state_check.h). */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -13,7 +13,6 @@
  * Pure. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The numbers of NodeCondition, NodeReason and OrderKind in store.proto. */

@@ -13,9 +13,9 @@ enum {
     FAILOVER_DRIVER_SECOND_US = 1000 * 1000,
 };
 
-_Static_assert((int)FAILOVER_DOWN == STORE__NODE_CONDITION__CONDITION_DOWN, "the same numbers");
-_Static_assert((int)FAILOVER_STOPPED == STORE__NODE_REASON__REASON_STOPPED, "the same numbers");
-_Static_assert((int)FAILOVER_ORDER_DRAIN == STORE__ORDER_KIND__ORDER_DRAIN, "the same numbers");
+static_assert((int)FAILOVER_DOWN == STORE__NODE_CONDITION__CONDITION_DOWN, "the same numbers");
+static_assert((int)FAILOVER_STOPPED == STORE__NODE_REASON__REASON_STOPPED, "the same numbers");
+static_assert((int)FAILOVER_ORDER_DRAIN == STORE__ORDER_KIND__ORDER_DRAIN, "the same numbers");
 
 /* ---- Node health ------------------------------------------------------------------------- */
 

@@ -5,7 +5,6 @@
  * Plain data of the cluster thread; zeroed is ready. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "cluster/ha/liveness.h"

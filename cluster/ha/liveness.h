@@ -17,7 +17,6 @@
  * A pure state machine; plain data, zeroed is ready. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

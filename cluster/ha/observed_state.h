@@ -3,7 +3,6 @@
  * them by what it observes: unreachable nodes are down, and it serves their users. Pure. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "cluster/ha/cluster_status.h"

@@ -10,7 +10,6 @@
  * An administrator may assign a user to a node instead (EndUser.presence_server). */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

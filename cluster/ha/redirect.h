@@ -11,7 +11,6 @@
  * Plain data; redirect_read() reads the store, the rest is pure. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

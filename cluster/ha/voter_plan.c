@@ -5,7 +5,7 @@
 #include <string.h>
 
 /* A set of nodes is a uint32_t: bit i stands for nodes[i]. */
-_Static_assert(VOTER_PLAN_NODES_MAX <= 32, "a bit for each node");
+static_assert(VOTER_PLAN_NODES_MAX <= 32, "a bit for each node");
 
 enum { VOTER_PLAN_VOTERS_MAX = 5, VOTER_PLAN_SPREAD_FROM = 5 /* nodes */ };
 

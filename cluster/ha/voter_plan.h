@@ -41,7 +41,6 @@
  * until then, or removing one of three nodes while another is down would stop writes. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -19,8 +19,6 @@
  * Plain data of the cluster thread. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "base/util/strbuf.h"
 #include "cluster/join/join_client.h"
 #include "cluster/pki/node_cert.h"

@@ -2,7 +2,6 @@
 /* Types shared by cluster.h and its submodules. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -8,8 +8,6 @@
  * Threads: the stream's loop only. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "base/net/bytestream.h"
 
 enum { HTTP_IO_UNSENT_MAX = 256 * 1024 }; /* no more output is fetched above this */

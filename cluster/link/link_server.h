@@ -12,7 +12,6 @@
  * Threads: the loop's own thread only. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -17,7 +17,6 @@
  * Threads: the loop's own thread only (or before it runs). */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -6,7 +6,6 @@
  * Threads: the list's loop only. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -17,7 +17,6 @@
  * callbacks must not call back into it. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

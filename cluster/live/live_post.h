@@ -10,7 +10,6 @@
  * Plain data of the cluster thread. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "base/util/strbuf.h"

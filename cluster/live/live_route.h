@@ -5,7 +5,6 @@
  * Pure data of the cluster thread; zeroed is ready. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

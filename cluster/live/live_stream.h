@@ -10,7 +10,6 @@
  * Plain data of the cluster thread; zeroed is ready. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -3,7 +3,6 @@
 
 #include <openssl/crypto.h>
 #include <openssl/evp.h>
-#include <stdbool.h>
 #include <stdlib.h>
 
 #include "base/util/err.h"
@@ -16,8 +15,8 @@ enum {
     JOIN_TOKEN_DIGITS = JOIN_TOKEN_TEXT_SIZE - JOIN_TOKEN_HEAD_SIZE,
     JOIN_TOKEN_DIGIT_BITS = 5,
 };
-_Static_assert(JOIN_TOKEN_DIGITS == (JOIN_TOKEN_BYTES * 8 + 4) / JOIN_TOKEN_DIGIT_BITS,
-               "the digits hold the bytes");
+static_assert(JOIN_TOKEN_DIGITS == (JOIN_TOKEN_BYTES * 8 + 4) / JOIN_TOKEN_DIGIT_BITS,
+              "the digits hold the bytes");
 
 static const char join_token_alphabet[] = "0123456789abcdefghjkmnpqrstvwxyz";
 

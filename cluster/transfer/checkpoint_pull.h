@@ -12,7 +12,6 @@
  * Threads: the cluster thread. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/event/wheel.h"

@@ -15,7 +15,6 @@
  * All calls block on the disk: use libuv's thread pool, not a loop. Threads: any. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/util/span.h"

@@ -9,7 +9,6 @@
  * Plain data of the cluster thread; zeroed is ready. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "cluster/link/cluster_types.h"

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/auth/auth_penalty.h"
 
-#include <stdbool.h>
-
 #include "base/event/rwlock.h"
 #include "base/net/cidr.h"
 #include "base/util/backoff.h"

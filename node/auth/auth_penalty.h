@@ -16,7 +16,6 @@
  * Threads: any. It has its own lock, so one table serves all interfaces of a node. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/socket.h>
 

@@ -15,7 +15,6 @@
  * auth_service_check(). */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/socket.h>
 

@@ -12,6 +12,7 @@
 #include "base/util/container_of.h"
 #include "base/util/list.h"
 #include "base/util/mem.h"
+#include "base/util/utc_time.h"
 #include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/credential/credential_policy.h"
 #include "node/auth/auth_account.h"
@@ -24,8 +25,7 @@
 #include "replication/read/read_node.h"
 #include "replication/replica.h"
 
-#define TOKEN_DAY_US  (UINT64_C(86400) * 1000000)
-#define TOKEN_LDAP_US (UINT64_C(1000000) * FAST_TOKEN_LDAP_LIFETIME_S)
+static constexpr uint64_t TOKEN_LDAP_US = UINT64_C(1000000) * FAST_TOKEN_LDAP_LIFETIME_S;
 #define TOKEN_CLIENTS 20 /* clients with a token, per user */
 
 /* The steps of a check. Issuing a token is just a proposal and its answer.
@@ -248,7 +248,7 @@ static bool token_fits(const struct token_call *call, const Store__Token *t)
 
 bool fast_token_is_old(uint64_t created_us, uint64_t expires_us, uint64_t now_us)
 {
-    return now_us > created_us + FAST_TOKEN_RENEW_DAYS * TOKEN_DAY_US ||
+    return now_us > created_us + FAST_TOKEN_RENEW_DAYS * UTC_TIME_DAY_US ||
            now_us > created_us / 2 + expires_us / 2;
 }
 
@@ -379,9 +379,10 @@ struct token_call *fast_token_issue(struct fast_token *tokens, struct span user,
     entropy_fill(random, sizeof(random));
     hashed_token_make(random, call->grant.text, call->key);
     OPENSSL_cleanse(random, sizeof(random));
-    call->grant.expires_us = monoclock_wall_us() + (fast_token_is_renewable(tokens, user)
-                                                        ? fast_token_days(tokens) * TOKEN_DAY_US
-                                                        : TOKEN_LDAP_US);
+    call->grant.expires_us =
+        monoclock_wall_us() + (fast_token_is_renewable(tokens, user)
+                                   ? fast_token_days(tokens) * UTC_TIME_DAY_US
+                                   : TOKEN_LDAP_US);
     call->issued = issued;
 
     Store__TokenPut put = STORE__TOKEN_PUT__INIT;

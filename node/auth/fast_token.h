@@ -11,7 +11,6 @@
  * asynchronous. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "proto/auth/sasl_exchange.h"

@@ -10,7 +10,6 @@
  * Pure: plain data of one worker; a zeroed struct is valid. Times are wall clock times. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -9,7 +9,6 @@
  * Pure: plain data, initialized by login_limit_init(). Times are the worker's loop time. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -6,7 +6,6 @@
  * may connect to any of them. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/socket.h>
 

@@ -9,7 +9,6 @@
  * Threads: the table is shared by all; a struct single_use belongs to its loop. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct loop;

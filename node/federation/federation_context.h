@@ -4,7 +4,6 @@
  * Threads: the service's worker. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/util/arena.h"

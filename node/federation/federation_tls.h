@@ -7,7 +7,6 @@
 #pragma once
 
 #include <openssl/x509.h>
-#include <stdbool.h>
 
 #include "base/util/strbuf.h"
 

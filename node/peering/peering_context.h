@@ -4,7 +4,6 @@
  * Threads: that worker. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/util/strbuf.h"

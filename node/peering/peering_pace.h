@@ -11,7 +11,6 @@
  * Pure. Times are monotonic microseconds. A zeroed struct is a new stream. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

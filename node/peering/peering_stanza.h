@@ -5,8 +5,6 @@
  * Threads: the given worker. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "presenced/store/v1/store.pb-c.h"
 
 struct im_worker;

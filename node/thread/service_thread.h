@@ -7,7 +7,6 @@
  * Threads: the main thread, unless stated. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct loop;

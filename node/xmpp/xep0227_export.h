@@ -5,8 +5,6 @@
  * Threads: any. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "base/util/strbuf.h"
 
 struct statedb_view;

@@ -6,8 +6,6 @@
  * level. Pure; any thread. Returned spans borrow from the payload. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "base/util/span.h"
 #include "base/util/strbuf.h"
 

@@ -16,8 +16,6 @@
  * invalid UTF-8), ERR_TOO_BIG. On failure storage is undefined and ret_ is untouched. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "base/util/span.h"
 
 struct arena;

@@ -7,7 +7,6 @@
  * connection's owner and used for every exchange on that connection. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/util/span.h"

@@ -2,8 +2,6 @@
 /* Recognizes the most common passwords, by the word lists and patterns of zxcvbn. Pure. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "base/util/span.h"
 
 /* Whether about a million guesses would find the password, for somebody who tries common

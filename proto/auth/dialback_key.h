@@ -2,8 +2,6 @@
 /* Server dialback keys (XEP-0220), generated as XEP-0185 recommends. Pure. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "base/util/span.h"
 
 enum { DIALBACK_KEY_SIZE = 64 }; /* hexadecimal digits, without a NUL */

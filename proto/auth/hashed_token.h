@@ -12,7 +12,6 @@
  * Pure; any thread. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "proto/auth/channel_binding.h"

@@ -22,8 +22,8 @@ union pbkdf2_state {
     SHA256_CTX sha256;
     SHA512_CTX sha512;
 };
-_Static_assert(offsetof(SHA_CTX, h0) == 0 && offsetof(SHA_CTX, h4) == 16, "words first");
-_Static_assert(offsetof(SHA256_CTX, h) == 0 && offsetof(SHA512_CTX, h) == 0, "words first");
+static_assert(offsetof(SHA_CTX, h0) == 0 && offsetof(SHA_CTX, h4) == 16, "words first");
+static_assert(offsetof(SHA256_CTX, h) == 0 && offsetof(SHA512_CTX, h) == 0, "words first");
 
 enum { BLOCK_MAX = SHA512_CBLOCK };
 

@@ -16,7 +16,6 @@
  * Threads: any but a loop thread, because it deliberately takes milliseconds. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -107,7 +107,8 @@ AVX512 static void lanes_compress_sha1(const union lanes *from, union lanes *blo
         SHA2_ROUND(K(i + 6), SUM0, SUM1, c, d, e, f, g, h, a, b, i + 6);                       \
         SHA2_ROUND(K(i + 7), SUM0, SUM1, b, c, d, e, f, g, h, a, i + 7);                       \
     }
-#define SHA2_NEXT(PART0, PART1, i) (PART1(w[(i)-2]) + w[(i)-7] + PART0(w[(i)-15]) + w[(i)-16])
+#define SHA2_NEXT(PART0, PART1, i)                                                             \
+    (PART1(w[(i) - 2]) + w[(i) - 7] + PART0(w[(i) - 15]) + w[(i) - 16])
 
 #define SHA256_K(i)     ((uint32_t)(sha2_roots[i] >> 32))
 #define SHA256_SUM0(x)  ODD(RIGHT32(x, 2), RIGHT32(x, 13), RIGHT32(x, 22))

@@ -9,7 +9,6 @@
  * Single-threaded; pure: key and time are passed in. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/util/span.h"

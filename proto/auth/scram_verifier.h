@@ -7,7 +7,6 @@
  * Threads: any; no state. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/util/span.h"

@@ -5,7 +5,6 @@
  * Pure. Strings are borrowed from the parsed input. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/util/span.h"

@@ -3,7 +3,6 @@
  * Times are seconds since 1970, and a period excludes its end. Pure. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

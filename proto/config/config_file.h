@@ -7,7 +7,6 @@
  * environment variables are returned, not followed. Everything lives in the arena. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "base/util/arena.h"

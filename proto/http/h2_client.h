@@ -8,7 +8,6 @@
  * _receive() and _fetch(). */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "base/util/strbuf.h"

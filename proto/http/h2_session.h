@@ -9,7 +9,6 @@
  * http_msg.h. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "base/util/strbuf.h"

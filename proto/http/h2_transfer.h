@@ -4,7 +4,6 @@
 #pragma once
 
 #include <nghttp2/nghttp2.h>
-#include <stdbool.h>
 
 #include "base/util/strbuf.h"
 #include "proto/http/http_msg.h"

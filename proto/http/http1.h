@@ -15,7 +15,6 @@
  * are buffered first. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "base/util/strbuf.h"

@@ -8,7 +8,6 @@
  * `wrote`, after http_conn_receive() and when the transport has drained. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "base/util/strbuf.h"

@@ -6,7 +6,6 @@
  * functions, so one handler serves both. Single-threaded, no I/O. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "proto/http/http_range.h"
 
-#include <stdbool.h>
+#include <stdckdint.h>
 
 /* Consumes leading digits, saturating at UINT64_MAX. False if there are none. */
 static bool range_number(struct span *text, uint64_t *ret_number)
@@ -10,7 +10,8 @@ static bool range_number(struct span *text, uint64_t *ret_number)
     size_t i = 0;
     for (; i < text->size && text->ptr[i] >= '0' && text->ptr[i] <= '9'; i++) {
         const uint64_t digit = (uint64_t)(text->ptr[i] - '0');
-        number = number > (UINT64_MAX - digit) / 10 ? UINT64_MAX : number * 10 + digit;
+        if (ckd_mul(&number, number, 10) || ckd_add(&number, number, digit))
+            number = UINT64_MAX;
     }
     *text = span_from(*text, i);
     *ret_number = number;

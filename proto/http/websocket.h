@@ -11,7 +11,6 @@
  * single-threaded. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/util/strbuf.h"

@@ -7,7 +7,6 @@
  * spans are never SPAN_NONE and are NUL-terminated. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -6,8 +6,6 @@
  * Pure. Text that is parsed lives in the arena. A malformed payload reads as an empty one. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "base/util/arena.h"
 #include "base/util/span.h"
 #include "base/util/strbuf.h"

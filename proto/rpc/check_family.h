@@ -2,7 +2,6 @@
 /* The families of CheckService.Run, for the server and for the help of presencectl. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "base/util/macros.h"

@@ -4,7 +4,6 @@
  * explains the routes. Immutable. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

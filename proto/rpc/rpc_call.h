@@ -10,7 +10,6 @@
 #pragma once
 
 #include <stdarg.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/util/arena.h"

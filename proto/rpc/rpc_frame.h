@@ -3,7 +3,6 @@
  * flag byte, then the length as a big-endian 32-bit number. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "base/util/cursor.h"

@@ -5,7 +5,6 @@
 #pragma once
 
 #include <protobuf-c/protobuf-c.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "base/util/span.h"
@@ -16,7 +15,7 @@ enum rpc_kind { RPC_KIND_UNARY, RPC_KIND_SERVER_STREAM, RPC_KIND_CLIENT_STREAM }
 
 /* Each role includes the permissions of those before it, except SENDER and the methods that
  * read messages. */
-enum rpc_role {
+enum rpc_role : uint8_t {
     RPC_ROLE_UNSET,
     RPC_ROLE_ANYONE,   /* no certificate needed */
     RPC_ROLE_SCIM,     /* of API tokens that only provision by SCIM; no method has it */

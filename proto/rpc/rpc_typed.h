@@ -43,8 +43,11 @@ extern const struct rpc_signature *const rpc_typed_signatures[];
  *     ADMIN_METHOD(TeamService_Link, ADMIN, team_link) */
 #define ADMIN_METHOD(method, role_, handler) ADMIN_METHOD_WITH(method, role_, handler, )
 #define ADMIN_METHOD_WITH(method, role_, handler, ...)                                         \
-    {                                                                                          \
-        .path = method##__PATH, .in = method##__IN, .out = method##__OUT,                      \
-        .kind = method##__KIND, .role = RPC_ROLE_##role_, .handle = method##__DISPATCH,        \
-        .typed_handle = RPC_HANDLER(method, handler), __VA_ARGS__                              \
-    }
+    {.path = method##__PATH,                                                                   \
+     .in = method##__IN,                                                                       \
+     .out = method##__OUT,                                                                     \
+     .kind = method##__KIND,                                                                   \
+     .role = RPC_ROLE_##role_,                                                                 \
+     .handle = method##__DISPATCH,                                                             \
+     .typed_handle = RPC_HANDLER(method, handler),                                             \
+     __VA_ARGS__}

@@ -3,7 +3,6 @@
 #pragma once
 
 #include <jansson.h>
-#include <stdbool.h>
 
 struct scim_error {
     int status;       /* of HTTP; 0: no error */

@@ -3,10 +3,7 @@
 
 #include <strings.h>
 
-#define SCHEMA_TEXT(text)                                                                      \
-    {                                                                                          \
-        .name = (text)                                                                         \
-    }
+#define SCHEMA_TEXT(text) {.name = (text)}
 
 static const struct scim_schema_attribute schema_meta[] = {
     SCHEMA_TEXT("resourceType"),

@@ -10,10 +10,7 @@
 enum { SCAN_TYPED = 1, SCAN_SINGLE = 2 };
 enum { SCAN_VIA, SCAN_CONTENT_LENGTH };
 
-#define SCAN_FIELD(name, compact, flags)                                                       \
-    {                                                                                          \
-        {name, sizeof(name) - 1}, compact, flags                                               \
-    }
+#define SCAN_FIELD(name, compact, flags) {{name, sizeof(name) - 1}, compact, flags}
 
 static const struct scan_field {
     struct span name;

@@ -7,7 +7,6 @@
  * Timer K would do. Pure. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/util/strbuf.h"
@@ -21,7 +20,7 @@ enum {
 
 #define SIP_TXN_COOKIE "z9hG4bK"
 
-enum sip_txn_state {
+enum sip_txn_state : uint8_t {
     SIP_TXN_TRYING,
     SIP_TXN_PROCEEDING,
     SIP_TXN_COMPLETED,
@@ -46,7 +45,7 @@ struct sip_txn {
     uint64_t due_ms; /* 0: no timer */
     uint64_t deadline_ms;
     uint16_t interval_ms;
-    uint8_t state; /* enum sip_txn_state */
+    enum sip_txn_state state;
     bool is_reliable;
 };
 

@@ -6,7 +6,6 @@
  * characters that XML forbids and invalid UTF-8 become U+FFFD. Pure. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/util/strbuf.h"

@@ -10,7 +10,6 @@
 #define XML_DTD 1 /* otherwise expat.h hides the entity expansion limits */
 #define XML_GE  1
 #include <expat.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
 

@@ -7,7 +7,6 @@
  * its arena. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/util/arena.h"

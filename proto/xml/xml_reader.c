@@ -12,10 +12,13 @@
 #include "proto/xml/xml_writer.h"
 
 #define READER_LIMITS(written, nodes)                                                          \
-    {                                                                                          \
-        .element_size = 10000, .written_size = (written), .tag_size = 16384,                   \
-        .renew_size = 65536, .depth = 64, .attribute_count = 128, .node_count = (nodes)        \
-    }
+    {.element_size = 10000,                                                                    \
+     .written_size = (written),                                                                \
+     .tag_size = 16384,                                                                        \
+     .renew_size = 65536,                                                                      \
+     .depth = 64,                                                                              \
+     .attribute_count = 128,                                                                   \
+     .node_count = (nodes)}
 const struct xml_reader_limits xml_reader_limits_standard =
     READER_LIMITS(XML_WRITER_STANZA_MAX, 16384);
 const struct xml_reader_limits xml_reader_limits_unauthenticated =

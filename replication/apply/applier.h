@@ -22,7 +22,6 @@
  * Threads: the one that owns the batch. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/util/arena.h"

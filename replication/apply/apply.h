@@ -7,7 +7,6 @@
  * arena. Keys are built in `key`, which the row functions do not modify. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/util/arena.h"

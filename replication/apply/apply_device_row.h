@@ -2,8 +2,6 @@
 /* Writes the device passwords in a user's row (apply_device_password.h). */
 #pragma once
 
-#include <stdbool.h>
-
 #include "presenced/store/v1/store.pb-c.h"
 
 struct apply;

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/util/cleanup.h"
+#include "base/util/utc_time.h"
 #include "replication/apply/apply_time.h"
 #include "replication/apply/peer/apply_room_withdrawal.h"
 #include "replication/raft/level.h"
@@ -349,9 +350,9 @@ void apply_grace_setting_changed(struct apply *a, const char *name, struct read_
     if (!row)
         return;
     (void)apply_checked(a, read_grace_days(a->view, READ_GRACE_SETTING, &days));
-    if (days * READ_GRACE_DAY_US >= former.period_us) {
+    if (days * UTC_TIME_DAY_US >= former.period_us) {
         row->former_us = row->former_until_us = 0;
-    } else if (days * READ_GRACE_DAY_US < former.setting_us) {
+    } else if (days * UTC_TIME_DAY_US < former.setting_us) {
         row->former_us = former.period_us;
         row->former_until_us = former.now_us + former.period_us;
     }

@@ -6,7 +6,6 @@
  * is later than the true one, so nothing expires early. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "presenced/store/v1/store.pb-c.h"

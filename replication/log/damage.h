@@ -7,8 +7,6 @@
  * Threads: any. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "base/util/span.h"
 
 enum { DAMAGE_NAME_SIZE = 32 };

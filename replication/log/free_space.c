@@ -7,9 +7,9 @@
 #include "base/sys/faults.h"
 #include "base/util/err.h"
 
-#define RESERVE_MIN_SIZE   UINT64_C(1000000000) /* of the default */
-#define RESERVE_LEAST_SIZE (UINT64_C(256) << 20)
-#define RESERVE_FLOOR_MAX  (UINT64_C(256) << 20)
+static constexpr uint64_t RESERVE_MIN_SIZE = 1000000000; /* of the default */
+static constexpr uint64_t RESERVE_LEAST_SIZE = UINT64_C(256) << 20;
+static constexpr uint64_t RESERVE_FLOOR_MAX = UINT64_C(256) << 20;
 
 static struct atomic_cell reserve_setting;
 

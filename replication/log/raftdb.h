@@ -11,7 +11,6 @@
  * replication thread; raftdb_read() on any. Errors: ERR_STORAGE, ERR_CORRUPT. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/util/arena.h"

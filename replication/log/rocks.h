@@ -4,7 +4,6 @@
 #pragma once
 
 #include <rocksdb/c.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/event/atomic_cell.h"

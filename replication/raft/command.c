@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "replication/raft/command.h"
 
-#include <stdbool.h>
 #include <stdlib.h>
 
 #include "base/util/cleanup.h"

@@ -2,7 +2,6 @@
 #include "replication/raft/command_level.h"
 
 #include <assert.h>
-#include <stdbool.h>
 #include <string.h>
 
 #include "base/util/macros.h"

@@ -16,7 +16,6 @@
  * node stops and all later steps fail. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/util/span.h"

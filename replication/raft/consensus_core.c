@@ -7,13 +7,13 @@
 
 /* libraft's asserts are compiled out, so every precondition of raft_step() is checked here. Its
  * entry types and member roles must equal the values that we store. */
-_Static_assert((int)RAFT_COMMAND == CONSENSUS_COMMAND &&
-                   (int)RAFT_BARRIER == CONSENSUS_BARRIER &&
-                   (int)RAFT_CHANGE == CONSENSUS_CHANGE,
-               "entry types are stored");
-_Static_assert((int)RAFT_STANDBY == MEMBERSHIP_STANDBY && (int)RAFT_VOTER == MEMBERSHIP_VOTER &&
-                   (int)RAFT_SPARE == MEMBERSHIP_SPARE,
-               "roles are stored");
+static_assert((int)RAFT_COMMAND == CONSENSUS_COMMAND &&
+                  (int)RAFT_BARRIER == CONSENSUS_BARRIER &&
+                  (int)RAFT_CHANGE == CONSENSUS_CHANGE,
+              "entry types are stored");
+static_assert((int)RAFT_STANDBY == MEMBERSHIP_STANDBY && (int)RAFT_VOTER == MEMBERSHIP_VOTER &&
+                  (int)RAFT_SPARE == MEMBERSHIP_SPARE,
+              "roles are stored");
 
 enum { BARRIER_SIZE = 8 };
 

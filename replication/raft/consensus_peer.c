@@ -10,7 +10,7 @@
 /* The largest accepted increase of the term. An absent node misses one term per election, never
  * this many. Without a limit, a faulty node could exhaust the term numbers for the whole
  * cluster. */
-#define TERM_LEAP_MAX (1ULL << 32)
+static constexpr uint64_t TERM_LEAP_MAX = 1ULL << 32;
 
 static int check_append(const struct consensus *c, const struct consensus_message *in)
 {

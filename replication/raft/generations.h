@@ -11,7 +11,6 @@
  * list may lack its oldest generations. Pure; plain data, zeroed is empty. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/util/strbuf.h"

@@ -12,7 +12,6 @@
  * Pure; plain data. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "replication/raft/generations.h"

@@ -5,7 +5,6 @@
  * when the last of them leaves. Single-threaded, plain data; zeroed is an empty cache. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/util/span.h"

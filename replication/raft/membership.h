@@ -6,7 +6,6 @@
  * does not validate what it decodes, so this module does first. Pure. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/util/span.h"

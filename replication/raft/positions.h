@@ -10,7 +10,6 @@
  * Pure; plain data, zeroed is ready. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/util/span.h"

@@ -9,7 +9,6 @@
  * `discarded` or the loop's owner must free the embedding object. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/event/mailbox.h"

@@ -10,7 +10,6 @@
  * Plain data of one thread; zeroed is ready. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "replication/raft/command.h"

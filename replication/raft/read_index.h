@@ -10,7 +10,6 @@
  * change or a timeout. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -6,7 +6,6 @@
  * does not count as distance. Pure. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "replication/raft/membership.h"

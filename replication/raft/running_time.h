@@ -13,7 +13,6 @@
  * Pure: plain data of one thread; zeroed is ready. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "replication/raft/trusted_time.h"

@@ -16,13 +16,12 @@
  * Times are microseconds. Pure: plain data of one thread; zeroed is ready. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
 #include "replication/raft/membership.h"
 
-#define TRUSTED_TIME_SECOND_US INT64_C(1000000)
+static constexpr int64_t TRUSTED_TIME_SECOND_US = 1000000;
 /* Clocks that differ by no more than this agree, and a smaller step is no jump. */
 #define TRUSTED_TIME_TOLERANCE_US (5 * TRUSTED_TIME_SECOND_US)
 /* The leader records the time at least this often. */

@@ -3,7 +3,6 @@
  * user's own policy, then the team policy with the longest retention. Pure. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "presenced/store/v1/store.pb-c.h"

@@ -10,7 +10,6 @@
  * which borrows its row and returns false to stop; they return 0 or one of those errors. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/util/span.h"

@@ -2,7 +2,6 @@
 /* Reads user attributes and announcements. Ownership, threads and errors as in read.h. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "base/util/span.h"

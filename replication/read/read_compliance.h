@@ -7,7 +7,6 @@
  * Ownership, threads and errors as in read.h. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -7,7 +7,6 @@
  * roster, under an empty contact, so the scan of a roster finds them without another read. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/util/span.h"

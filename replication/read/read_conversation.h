@@ -10,7 +10,6 @@
  * Errors as in read.h. Threads: any. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/util/arena.h"

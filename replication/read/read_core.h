@@ -2,8 +2,6 @@
 /* Private to read*.c. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "base/util/span.h"
 #include "presenced/store/v1/store.pb-c.h"
 #include "replication/read/read_cursor.h"

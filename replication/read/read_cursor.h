@@ -15,7 +15,6 @@
 #pragma once
 
 #include <protobuf-c/protobuf-c.h>
-#include <stdbool.h>
 
 #include "base/util/cleanup.h"
 #include "base/util/span.h"

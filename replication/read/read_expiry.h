@@ -14,6 +14,7 @@
 
 #include "base/util/span.h"
 #include "base/util/strbuf.h"
+#include "base/util/utc_time.h"
 #include "replication/read/read_grace.h"
 
 #define READ_EXPIRY_ARCHIVES SPAN("/archives") /* those with the standard policy */
@@ -23,8 +24,7 @@
 /* The horizon for an age in days. Both are 0 if nothing expires. */
 static inline uint64_t read_expiry_before_us(uint64_t now_us, uint64_t days)
 {
-    return days > 0 && now_us > days * READ_GRACE_DAY_US ? now_us - days * READ_GRACE_DAY_US
-                                                         : 0;
+    return days > 0 && now_us > days * UTC_TIME_DAY_US ? now_us - days * UTC_TIME_DAY_US : 0;
 }
 
 /* The rule that applies to a user's or a room's archive. */

@@ -9,7 +9,6 @@
  * position must stop after it. Errors as in read.h. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/util/span.h"

@@ -3,6 +3,7 @@
 
 #include "base/util/cleanup.h"
 #include "base/util/decimal.h"
+#include "base/util/utc_time.h"
 #include "replication/raft/level.h"
 #include "replication/read/read.h"
 #include "replication/read/read_core.h"
@@ -43,7 +44,7 @@ struct read_grace read_grace(const struct statedb_view *view)
         rc = read_time(view, &time);
     if (rc < 0)
         return (struct read_grace){READ_GRACE_MAX_US, 1, rc, 0};
-    struct read_grace grace = {.period_us = level >= LEVEL_GRACE ? days * READ_GRACE_DAY_US : 0,
+    struct read_grace grace = {.period_us = level >= LEVEL_GRACE ? days * UTC_TIME_DAY_US : 0,
                                .now_us = 1 + (time ? time->running_us : 0) +
                                          (row ? row->skipped_us : 0)};
     grace.setting_us = grace.period_us;

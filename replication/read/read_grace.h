@@ -9,16 +9,15 @@
  * Threads: any. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
+#include "base/util/utc_time.h"
 #include "presenced/store/v1/store.pb-c.h"
 
 struct statedb_view;
 
 #define READ_GRACE_SETTING "deletion.grace_days"
-#define READ_GRACE_DAY_US  (UINT64_C(86400) * 1000000)
-#define READ_GRACE_MAX_US  (365 * READ_GRACE_DAY_US)
+#define READ_GRACE_MAX_US  (365 * UTC_TIME_DAY_US)
 
 struct read_grace {
     uint64_t period_us;  /* 0: deletion is final */

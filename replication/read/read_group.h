@@ -3,8 +3,6 @@
  * read.h, which declares read_group(). */
 #pragma once
 
-#include <stdbool.h>
-
 #include "presenced/store/v1/store.pb-c.h"
 #include "replication/read/read_cursor.h"
 

@@ -8,7 +8,6 @@
  * Errors as in read.h. Threads: any. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/util/arena.h"

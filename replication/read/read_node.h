@@ -3,8 +3,6 @@
  * errors as in read.h, which declares read_node(). */
 #pragma once
 
-#include <stdbool.h>
-
 #include "base/util/span.h"
 #include "presenced/store/v1/store.pb-c.h"
 #include "replication/read/read_cursor.h"

@@ -5,7 +5,6 @@
  * docs/internals/keyspace.md lists their keys. Ownership, threads and errors as in read.h. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/util/span.h"

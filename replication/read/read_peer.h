@@ -7,7 +7,6 @@
  * the node on storage errors. Callbacks return false to stop. Threads: any. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/util/arena.h"

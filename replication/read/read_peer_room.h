@@ -7,7 +7,7 @@
 #include "replication/read/read_peer.h"
 
 /* Set in a mirror's sequence once it has missed an update. */
-#define READ_PEER_ROOM_GAP (UINT64_C(1) << 63)
+static constexpr uint64_t READ_PEER_ROOM_GAP = UINT64_C(1) << 63;
 
 uint64_t read_peer_room_sequence(const struct statedb_view *view, uint64_t peer,
                                  struct span room);

@@ -9,8 +9,6 @@
  * Threads: any. Functions may return ERR_STORAGE or ERR_CORRUPT. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "base/util/span.h"
 #include "presenced/store/v1/store.pb-c.h"
 

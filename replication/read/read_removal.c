@@ -2,6 +2,7 @@
 #include "replication/read/read_removal.h"
 
 #include "base/util/err.h"
+#include "base/util/utc_time.h"
 #include "replication/read/read_address.h"
 #include "replication/read/read_core.h"
 #include "replication/read/read_grace.h"
@@ -178,5 +179,5 @@ int read_removal_is_held(const struct statedb_view *view, const Store__RemovalRo
 
 uint32_t read_removal_grace_days(const struct statedb_view *view, const Store__Result *result)
 {
-    return result->number ? (uint32_t)(read_grace(view).period_us / READ_GRACE_DAY_US) : 0;
+    return result->number ? (uint32_t)(read_grace(view).period_us / UTC_TIME_DAY_US) : 0;
 }

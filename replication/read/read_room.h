@@ -6,7 +6,6 @@
  * including unarchived ones. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "base/util/span.h"

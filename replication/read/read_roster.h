@@ -7,7 +7,6 @@
  * viewer's requests. A stored row adds the user's own name, groups and subscriptions. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/util/span.h"

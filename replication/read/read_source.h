@@ -5,8 +5,6 @@
  * Keys and values are digests, and the rows are never deleted. Threads: any. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "base/util/arena.h"
 #include "base/util/strbuf.h"
 #include "presenced/store/v1/store.pb-c.h"

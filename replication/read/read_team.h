@@ -2,7 +2,6 @@
 /* Reads teams and their members. Ownership, threads and errors as in read.h. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "base/util/span.h"

@@ -16,8 +16,8 @@
 
 enum { WALL_CACHE_MAX = 1 << 18 }; /* addresses; a full cache is emptied */
 
-#define WALL_FNV_OFFSET UINT64_C(14695981039346656037)
-#define WALL_FNV_PRIME  UINT64_C(1099511628211)
+static constexpr uint64_t WALL_FNV_OFFSET = 14695981039346656037U;
+static constexpr uint64_t WALL_FNV_PRIME = 1099511628211;
 
 /* ---- Sides ------------------------------------------------------------------------------ */
 

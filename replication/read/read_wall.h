@@ -12,7 +12,6 @@
  * Threads: any. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/util/arena.h"

@@ -6,7 +6,6 @@
  * Pure: depends only on the state. Threads: any. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/util/span.h"

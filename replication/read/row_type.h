@@ -6,7 +6,7 @@
 
 #include <stddef.h>
 
-#define ROW_TYPE(message) __typeof__(*message##__unpack(NULL, 0, NULL))
+#define ROW_TYPE(message) typeof(*message##__unpack(NULL, 0, NULL))
 
 /* Calls a function whose last parameter is a descriptor, and gives its result that type. */
 #define ROW_TYPE_CALL(message, function, ...)                                                  \

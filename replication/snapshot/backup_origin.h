@@ -7,7 +7,6 @@
  * passed on. So are its original's nodes, unless it had replaced them permanently. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct statedb_batch;

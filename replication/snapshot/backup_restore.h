@@ -12,7 +12,6 @@
  * Blocks on the disk; call it before the state is in use. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/util/span.h"
@@ -23,7 +22,7 @@
 struct statedb_disk;
 
 /* More log entries than a cluster writes in ten years. */
-#define BACKUP_RESTORE_ERA UINT64_C(1000000000000)
+static constexpr uint64_t BACKUP_RESTORE_ERA = 1000000000000;
 
 /* Encodes the parameters of the new cluster. init: a ClusterInit for the state's domain. */
 void backup_restore_founding(struct strbuf *ret_founding, const Store__Command *init,

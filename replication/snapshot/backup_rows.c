@@ -20,7 +20,7 @@
 #include "replication/state/statedb.h"
 
 /* By this much, the times of two copies of a message may differ. */
-#define EXTRACT_RESENT_US (600ULL * 1000 * 1000)
+static constexpr uint64_t EXTRACT_RESENT_US = 600ULL * 1000 * 1000;
 
 static bool extract_is(struct extract_step *s, int rc)
 {

@@ -4,6 +4,7 @@
 #include <dirent.h>
 #include <fcntl.h>
 #include <openssl/evp.h>
+#include <stdckdint.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -154,16 +155,15 @@ static bool is_valid_file(const Store__CheckpointFile *f)
 /* Names must be in strictly ascending order, which also makes them unique. */
 static int check_files(const Store__Checkpoint *c)
 {
-    uint64_t size = 0;
+    int64_t size = 0;
     if (c->n_files == 0 || c->n_files > CHECKPOINT_FILES_MAX)
         return c->n_files ? ERR_TOO_BIG : ERR_PROTOCOL;
     for (size_t i = 0; i < c->n_files; i++) {
         const Store__CheckpointFile *f = c->files[i];
         if (!is_valid_file(f) || (i > 0 && strcmp(c->files[i - 1]->name, f->name) >= 0))
             return ERR_PROTOCOL;
-        if (f->size > INT64_MAX - size)
+        if (ckd_add(&size, size, f->size))
             return ERR_TOO_BIG;
-        size += f->size;
     }
     return 0;
 }

@@ -16,7 +16,6 @@
  * Threads: any; file access blocks. Errors: ERR_STORAGE, and those named. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/util/strbuf.h"

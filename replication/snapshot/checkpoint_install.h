@@ -9,7 +9,6 @@
  * from one caller at a time. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/event/pool.h"

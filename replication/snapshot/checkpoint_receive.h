@@ -9,7 +9,6 @@
  * Threads: any, one at a time; all calls block on the disk. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/util/strbuf.h"

@@ -4,7 +4,6 @@
  * releases, dropping deleted rows, and merging small files. Pure. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -7,7 +7,6 @@
  * checks every IDLE_RELEASE_LOOK_MS. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum {

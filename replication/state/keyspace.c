@@ -292,7 +292,7 @@ void keyspace_origin_ids_of(struct strbuf *key, uint32_t group, uint64_t bucket,
     keyspace_add_text(key, sender);
 }
 
-__extension__ typedef unsigned __int128 keyspace_hash128;
+typedef unsigned _BitInt(128) keyspace_hash128;
 
 /* FNV-1a. A forced collision gains nothing, because the key only distinguishes the messages of
  * one sender. */

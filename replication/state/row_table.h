@@ -9,7 +9,6 @@
  * heap; a value is immutable and reference-counted, by one thread at a time. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

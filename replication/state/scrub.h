@@ -9,7 +9,6 @@
  * Threads: any, one at a time; all calls but the last block on the disk. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct scrub;

@@ -7,8 +7,6 @@
  * Threads: all calls on the owning loop's thread, before or while it runs. */
 #pragma once
 
-#include <stdbool.h>
-
 struct loop;
 struct raftdb;
 struct statedb;

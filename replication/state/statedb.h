@@ -19,7 +19,6 @@
  * ERR_CORRUPT if stored data is damaged. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/util/span.h"

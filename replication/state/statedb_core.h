@@ -5,7 +5,6 @@
  * (being flushed), then the database. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/event/atomic_cell.h"

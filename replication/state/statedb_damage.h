@@ -2,8 +2,6 @@
 /* Damage in the state database (replication/log/damage.h). Threads: any. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "replication/log/damage.h"
 
 struct statedb_view;

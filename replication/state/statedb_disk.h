@@ -6,7 +6,6 @@
  * the statedb it was given to. Errors as in statedb.h. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/event/reader_count.h"

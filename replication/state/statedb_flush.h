@@ -5,7 +5,6 @@
  * Errors: ERR_STORAGE, ERR_CORRUPT; the state then accepts no more batches. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct statedb;

@@ -5,8 +5,6 @@
  * Threads: any, for a scan of statedb_view(). */
 #pragma once
 
-#include <stdbool.h>
-
 #include "base/util/span.h"
 #include "replication/state/statedb.h"
 

@@ -12,7 +12,6 @@
  * Moments are numbers that never come twice, from 1. Plain data; zeroed is ready. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

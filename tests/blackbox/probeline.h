@@ -5,8 +5,6 @@
  * from all others. Own thread of the loop only. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "base/event/wheel.h"
 #include "cluster/link/http_io.h"
 #include "proto/rpc/rpc_client.h"

@@ -2,7 +2,6 @@
 /* A checkpoint's manifest from any bytes behind the first 12, which ask for a chunk of it: what
  * is accepted names plain files, and nothing but a file of it can be read. */
 #include <assert.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
 

@@ -6,7 +6,6 @@
  * Times are microseconds since the simulation began. Single-threaded. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

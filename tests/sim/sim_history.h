@@ -19,7 +19,6 @@
  * The first violation is kept as a message. Single-threaded plain data; ready when zeroed. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/util/strbuf.h"

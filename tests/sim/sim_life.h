@@ -5,7 +5,6 @@
  * lists the invariants. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "tests/sim/sim_program.h"

@@ -9,8 +9,6 @@
  * Single-threaded; at most one mutant is active. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "tests/sim/sim_program.h"
 
 enum sim_mutant_bug {

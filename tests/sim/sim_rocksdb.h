@@ -17,7 +17,6 @@
  * numbers. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/sys/prng.h"

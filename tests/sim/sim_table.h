@@ -6,7 +6,6 @@
  * Threads: one at a time (sim_rocksdb.c has the lock). */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/util/span.h"

@@ -77,7 +77,7 @@ static const char *const family_names[FAMILIES] = {"default", "log", "meta"};
 
 struct api {
 /* NOLINTNEXTLINE(bugprone-macro-parentheses): the name of a field */
-#define FIELD(name) __typeof__(&rocksdb_##name) name;
+#define FIELD(name) typeof(&rocksdb_##name) name;
     EACH_FUNCTION(FIELD)
 #undef FIELD
 };

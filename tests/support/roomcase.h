@@ -38,14 +38,9 @@ struct roomcase {
 };
 
 /* Common first rows: alice creates the room, and bob joins. */
-#define ROOMCASE_MADE                                                                          \
-    {                                                                                          \
-        "made", 'a', ROOMCASE_SHOW, "Al", "", "", "entered:Al:oM!", "a=Al:oM"                  \
-    }
+#define ROOMCASE_MADE {"made", 'a', ROOMCASE_SHOW, "Al", "", "", "entered:Al:oM!", "a=Al:oM"}
 #define ROOMCASE_BOB_COMES                                                                     \
-    {                                                                                          \
-        "bob joins", 'b', ROOMCASE_SHOW, "Bo", "", "", "entered:Bo:np", "a=Al:oM b=Bo:np"      \
-    }
+    {"bob joins", 'b', ROOMCASE_SHOW, "Bo", "", "", "entered:Bo:np", "a=Al:oM b=Bo:np"}
 
 /* Affiliation: none, Outcast, member, admin, owner. Role: -, visitor, participant, Moderator.
  */

@@ -9,9 +9,8 @@
 #include "admin/cli/users/cli_xep0227.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
+#include "base/util/utc_time.h"
 #include "presenced/admin/v1/admin.rpc.h"
-
-#define DAY_US (UINT64_C(86400) * 1000000)
 
 static int cli_archive_keep(struct cli_command *command)
 {
@@ -57,7 +56,7 @@ static int cli_archive_purge(struct cli_command *command)
             cli_output_error(NULL, "--before takes a number of days");
             return CLI_EXIT_USAGE;
         }
-        request.before_us = monoclock_wall_us() - days * DAY_US;
+        request.before_us = monoclock_wall_us() - days * UTC_TIME_DAY_US;
     }
     const int refused = cli_command_confirm(command, "purge the archive of", command->args[0]);
     if (refused != 0)

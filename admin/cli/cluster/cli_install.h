@@ -3,7 +3,6 @@
  * the systemd unit. It runs as root. Functions print their errors and return an exit code. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 
 enum { CLI_INSTALL_PATH_SIZE = 128 };

@@ -222,10 +222,7 @@ static int schedule_run(struct cli_command *command)
     return exit_code;
 }
 
-#define NO_WAIT_FLAG                                                                           \
-    {                                                                                          \
-        .name = "no-wait", .help = "Return at once."                                           \
-    }
+#define NO_WAIT_FLAG {.name = "no-wait", .help = "Return at once."}
 
 static const struct cli_flag schedule_run_flags[] = {NO_WAIT_FLAG, {0}};
 static const struct cli_flag schedule_verify_flags[] = {

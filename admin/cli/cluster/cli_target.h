@@ -23,19 +23,11 @@
          .value = "NAME",                                                                      \
          .help = "S3: the region; by default us-east-1."},                                     \
         {.name = "s3-virtual-host", .help = "S3: put the bucket in the host name."},           \
-    {                                                                                          \
-        .name = "ca-certificate", .value = "FILE", .help = "S3: the server's CA, in PEM."      \
-    }
+        {.name = "ca-certificate", .value = "FILE", .help = "S3: the server's CA, in PEM."}
 #define CLI_TARGET_BACKUP_FLAG                                                                 \
-    {                                                                                          \
-        .name = "backup", .value = "NAME",                                                     \
-        .help = "A scheduled backup; by default the newest."                                   \
-    }
+    {.name = "backup", .value = "NAME", .help = "A scheduled backup; by default the newest."}
 #define CLI_TARGET_RESTORE_FLAG                                                                \
-    {                                                                                          \
-        .name = "skip-damaged-uploads",                                                        \
-        .help = "Restore without the uploads that cannot be read."                             \
-    }
+    {.name = "skip-damaged-uploads", .help = "Restore without the uploads that cannot be read."}
 
 struct cli_target; /* opaque */
 struct hashmap;

@@ -2,7 +2,6 @@
 /* Command-line parsing for presencectl: global options, then a verb and its options. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "admin/cli/core/cli_client.h"
@@ -87,10 +86,7 @@ struct cli_verb {
     void (*explain)(void); /* prints a further paragraph of its help; may be NULL */
 };
 
-#define CLI_VERBS(array)                                                                       \
-    {                                                                                          \
-        .verbs = (array), .count = COUNT_OF(array)                                             \
-    }
+#define CLI_VERBS(array) {.verbs = (array), .count = COUNT_OF(array)}
 
 /* The last value given for one of the verb's own options, or NULL. */
 const char *cli_command_flag(const struct cli_command *command, const char *name);

@@ -6,10 +6,7 @@
 #include "admin/cli/core/cli_command.h"
 #include "presenced/admin/v1/job.pb-c.h"
 
-#define CLI_JOB_NO_WAIT                                                                        \
-    {                                                                                          \
-        "no-wait", NULL, "Print the job ID and return at once.", NULL                          \
-    }
+#define CLI_JOB_NO_WAIT {"no-wait", NULL, "Print the job ID and return at once.", NULL}
 
 int cli_job_list(struct cli_command *command);
 int cli_job_show(struct cli_command *command);

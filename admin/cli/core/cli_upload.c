@@ -107,9 +107,7 @@ struct cli_upload_table {
 };
 
 #define UPLOAD_TABLE(method, columns, is_positional)                                           \
-    {                                                                                          \
-        RPC_SIGNATURE(method), (columns), COUNT_OF(columns), (is_positional)                   \
-    }
+    {RPC_SIGNATURE(method), (columns), COUNT_OF(columns), (is_positional)}
 
 const struct cli_upload_table cli_upload_users =
     UPLOAD_TABLE(BulkService_InsertUsers, upload_user_columns, false);

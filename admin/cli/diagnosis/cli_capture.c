@@ -2,6 +2,7 @@
 #include "admin/cli/diagnosis/cli_capture.h"
 
 #include <errno.h>
+#include <stdckdint.h>
 #include <stdio.h>
 
 #include "base/net/cidr.h"
@@ -96,7 +97,8 @@ static bool capture_take_number(const struct cli_command *command, const char *n
         cli_output_error(NULL, "--%s needs a positive number", name);
         return false;
     }
-    *ret_value = number < UINT32_MAX / unit ? (uint32_t)number * unit : UINT32_MAX;
+    if (ckd_mul(ret_value, number, unit))
+        *ret_value = UINT32_MAX;
     return true;
 }
 

@@ -10,7 +10,7 @@
 #include "base/util/cleanup.h"
 
 enum { FILES_MEMBERS_MAX = 10000, FILES_MAGIC_AT = 257, FILES_BLOCK = 65536 };
-#define FILES_UNPACKED_MAX (INT64_C(2) << 30)
+static constexpr int64_t FILES_UNPACKED_MAX = INT64_C(2) << 30;
 
 static const char *const files_names[EXPORT_FILES_NONE] = {
     "ucservice",        "serviceprofile", "fgt",      "ldapsystem",

@@ -16,15 +16,10 @@
 #include "proto/rpc/object/object_value.h"
 
 #define BULK_WHERE                                                                             \
-    {                                                                                          \
-        "where", "FIELD=PATTERN",                                                              \
-            "Selects users; * matches any text, != negates. May be repeated.", NULL            \
-    }
+    {"where", "FIELD=PATTERN",                                                                 \
+     "Selects users; * matches any text, != negates. May be repeated.", NULL}
 
-#define BULK_DRY_RUN                                                                           \
-    {                                                                                          \
-        "dry-run", NULL, "Only report what would change.", NULL                                \
-    }
+#define BULK_DRY_RUN {"dry-run", NULL, "Only report what would change.", NULL}
 
 /* Reads the --where options; false after printing an error. */
 static bool cli_bulk_read_query(const struct cli_command *command, struct arena *arena,

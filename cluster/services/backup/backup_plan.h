@@ -3,12 +3,11 @@
  * 1970. Pure. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "presenced/admin/v1/backup_schedule.pb-c.h"
 
-#define BACKUP_PLAN_SECOND_US UINT64_C(1000000)
+static constexpr uint64_t BACKUP_PLAN_SECOND_US = 1000000;
 
 /* Reads "HH:MM" as seconds since midnight. */
 bool backup_plan_parse_time(const char *text, uint32_t *ret_seconds);

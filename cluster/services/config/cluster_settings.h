@@ -6,7 +6,6 @@
  * (statedb_memo.h). The struct is plain data and can be copied by assignment. Threads: any. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/sys/log.h"
@@ -261,8 +260,8 @@ void cluster_settings_reset(struct cluster_settings *s);
 /* Copies the stored values over the defaults. Unknown or invalid rows count as unset. Returns
  * 0, or ERR_STORAGE or ERR_CORRUPT with *s unchanged. For callers that must not act on outdated
  * values, such as those that delete data. */
-__attribute__((warn_unused_result)) int cluster_settings_load(struct cluster_settings *s,
-                                                              const struct statedb_view *view);
+[[nodiscard]] int cluster_settings_load(struct cluster_settings *s,
+                                        const struct statedb_view *view);
 
 /* The same, but a read error gives the last settings that any thread has read from this store.
  * The node loads them before it starts, so there are some; without any the process aborts. */

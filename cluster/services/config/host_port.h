@@ -4,7 +4,6 @@
  * Results live in the arena. Threads: any. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/util/arena.h"

@@ -15,7 +15,6 @@
  * Threads: blocking; the main thread, at start and on reload. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

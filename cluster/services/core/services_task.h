@@ -5,8 +5,6 @@
  * Threads: the admin loop, except work(). */
 #pragma once
 
-#include <stdbool.h>
-
 #include "base/event/pool.h"
 
 struct services_context;

@@ -3,8 +3,6 @@
  * its first leader or its CA. Threads: the admin loop only. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "proto/rpc/rpc_call.h"
 
 enum { SERVICES_WAIT_MS = 10000 };

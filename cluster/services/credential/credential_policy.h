@@ -5,7 +5,6 @@
  * Threads: any, with a view of that thread. */
 #pragma once
 
-#include <stdbool.h>
 #include <sys/socket.h>
 
 #include "base/util/span.h"

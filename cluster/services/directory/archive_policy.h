@@ -2,8 +2,6 @@
 /* The text form of a user's or team's archive policy. Threads: any. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "base/util/arena.h"
 #include "presenced/store/v1/store.pb-c.h"
 

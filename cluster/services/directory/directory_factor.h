@@ -3,8 +3,6 @@
  * grants the role asks here. Threads: any. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "base/util/span.h"
 #include "presenced/store/v1/store.pb-c.h"
 

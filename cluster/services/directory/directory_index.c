@@ -60,7 +60,7 @@ static struct directory_index *index_of(const struct statedb_view *view)
 
 static size_t index_padded(size_t size)
 {
-    return (size + _Alignof(struct term) - 1) / _Alignof(struct term) * _Alignof(struct term);
+    return (size + alignof(struct term) - 1) / alignof(struct term) * alignof(struct term);
 }
 
 /* The term after another one (NULL: the first), or NULL. */

@@ -2,17 +2,16 @@
 /* Whether a user can log in, as far as the directory decides it. Threads: any. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "cluster/services/login/login_reason.h"
 #include "presenced/store/v1/store.pb-c.h"
+#include "proto/rpc/rpc_table.h"
 
 struct statedb_view;
 
 /* What the user's own rows say. */
 struct directory_login_facts {
     uint8_t blocker; /* login_reason_of_entry() */
-    uint8_t role;    /* enum rpc_role */
+    enum rpc_role role;
     bool has_password, is_synced;
 };
 

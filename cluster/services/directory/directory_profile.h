@@ -10,8 +10,6 @@
  * Threads: any. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "base/util/arena.h"
 #include "cluster/services/config/cluster_settings.h"
 #include "presenced/admin/v1/directory.pb-c.h"

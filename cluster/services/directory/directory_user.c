@@ -21,9 +21,9 @@
 
 enum { USER_ID_INDEX = 1 }; /* the field `name` */
 
-_Static_assert((int)KINDS_DIRECTORY_USER == (int)READ_OBJECT_USER &&
-                   (int)KINDS_DIRECTORY_DOMAIN == (int)READ_OBJECT_DOMAIN,
-               "the appliers know these two kinds");
+static_assert((int)KINDS_DIRECTORY_USER == (int)READ_OBJECT_USER &&
+                  (int)KINDS_DIRECTORY_DOMAIN == (int)READ_OBJECT_DOMAIN,
+              "the appliers know these two kinds");
 
 const char *directory_user_fold_id(struct span user_id, struct arena *arena)
 {

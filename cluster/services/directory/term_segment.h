@@ -38,7 +38,7 @@ struct term_segment {
     struct term_segment_run {
         uint64_t peer;
         uint32_t first, end;
-    } * runs; /* the users of each peer */
+    } *runs; /* the users of each peer */
     size_t run_count;
     struct strbuf users, addresses, terms, restarts, postings, field_sets;
 };

@@ -25,7 +25,8 @@ enum {
     PURGER_ROWS = 200,             /* removals that one poll looks at */
     PURGER_RETRY_MS = 3600 * 1000, /* for removals on hold, unless a hold ends before */
 };
-#define PURGER_BACKUP_US (UINT64_C(3600) * 1000000) /* for the rows of an abandoned restore */
+/* For the rows of an abandoned restore. */
+static constexpr uint64_t PURGER_BACKUP_US = UINT64_C(3600) * 1000000;
 
 struct purger {
     struct services_context *services;

@@ -13,7 +13,6 @@
  * No quorum is needed. Threads: any, with a view of that thread. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/util/span.h"

@@ -12,7 +12,6 @@
  * Threads: the loop's own thread. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/util/span.h"

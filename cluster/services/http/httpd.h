@@ -10,7 +10,6 @@
  * Threads: the loop's own thread. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/socket.h>
 

@@ -2,8 +2,6 @@
 /* The parts of distinguished names (RFC 4514). ASCII case is ignored. Pure; threads: any. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "base/util/strbuf.h"
 
 /* Whether the DN is the base or lies below it. False if either is malformed. */

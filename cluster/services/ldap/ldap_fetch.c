@@ -2,7 +2,6 @@
 #include "cluster/services/ldap/ldap_fetch.h"
 
 #include <ctype.h>
-#include <stdalign.h>
 #include <stdio.h>
 #include <strings.h>
 

@@ -4,6 +4,7 @@
 #include <strings.h>
 
 #include "base/sys/monoclock.h"
+#include "base/util/utc_time.h"
 #include "cluster/services/directory/directory_user.h"
 #include "cluster/services/ldap/ldap_audit.h"
 #include "cluster/services/ldap/ldap_links.h"
@@ -13,7 +14,7 @@
 #include "replication/read/read_team.h"
 
 /* An older account is established, and more likely a namesake's. */
-#define RELINK_ACCOUNT_AGE_US (UINT64_C(30) * 86400 * 1000000)
+static constexpr uint64_t RELINK_ACCOUNT_AGE_US = 30 * UTC_TIME_DAY_US;
 
 static bool relink_is_ordered(const struct ldap_sync *s)
 {

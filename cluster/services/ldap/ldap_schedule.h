@@ -2,7 +2,6 @@
 /* When a directory is synced next. Times are microseconds since 1970. Pure. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/util/arena.h"

@@ -11,10 +11,8 @@ struct statedb_view;
 
 /* Initializes a struct ldap_conn_config from an LdapDirectory or LdapAuthentication. */
 #define LDAP_SOURCE_CONNECTION(o)                                                              \
-    {                                                                                          \
-        (o)->servers, (o)->n_servers, (o)->plaintext, (o)->ca_certificate, (o)->bind_dn,       \
-            (o)->bind_password                                                                 \
-    }
+    {(o)->servers,        (o)->n_servers, (o)->plaintext,                                      \
+     (o)->ca_certificate, (o)->bind_dn,   (o)->bind_password}
 
 struct ldap_source {
     const Admin__LdapDirectory *directory;

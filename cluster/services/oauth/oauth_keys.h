@@ -9,7 +9,6 @@
  * Threads: any, with a view of that thread. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "base/util/arena.h"

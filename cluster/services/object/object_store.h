@@ -11,8 +11,6 @@
  * are for code that serves several kinds. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "base/util/arena.h"
 #include "presenced/store/v1/store.pb-c.h"
 #include "proto/rpc/object/object_kind.h"

@@ -8,8 +8,6 @@
  * Results live in the arena. Threads: any. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "base/util/arena.h"
 #include "base/util/strbuf.h"
 #include "presenced/store/v1/store.pb-c.h"

@@ -5,8 +5,6 @@
  * Threads: any. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "base/util/arena.h"
 #include "presenced/admin/v1/peering_admin.pb-c.h"
 #include "presenced/store/v1/store.pb-c.h"

@@ -19,10 +19,7 @@
 #define PEER_USER_NO_SEARCH  "no_search"
 #define PEER_USER_LOGIN_ONLY "search_needs_login"
 
-#define SHARED(field, is_key)                                                                  \
-    {                                                                                          \
-#field, offsetof(Admin__EndUser, field), is_key                                        \
-    }
+#define SHARED(field, is_key) {#field, offsetof(Admin__EndUser, field), is_key}
 
 static const struct {
     const char *name;

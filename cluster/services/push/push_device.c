@@ -7,16 +7,15 @@
 #include "base/util/cleanup.h"
 #include "base/util/hex.h"
 #include "base/util/strbuf.h"
+#include "base/util/utc_time.h"
 #include "cluster/services/grant/grant_revocation.h"
 #include "cluster/services/object/object_store.h"
 #include "proto/rpc/rpc_message.h"
 #include "replication/read/read_object.h"
 #include "replication/read/routing.h"
 
-_Static_assert((int)KINDS_PUSH_DEVICE == (int)READ_OBJECT_PUSH_DEVICE,
-               "the applier knows the kind");
-
-#define REGISTRATION_DAY_US UINT64_C(86400000000)
+static_assert((int)KINDS_PUSH_DEVICE == (int)READ_OBJECT_PUSH_DEVICE,
+              "the applier knows the kind");
 
 enum { REGISTRATION_HASH_SIZE = 12 };
 
@@ -46,12 +45,12 @@ bool push_device_permits(const Admin__PushSettings *settings, struct span servic
 
 uint64_t push_device_expiry_us(const Admin__PushDevice *device)
 {
-    return device->registered_us + PUSH_DEVICE_LIFETIME_DAYS * REGISTRATION_DAY_US;
+    return device->registered_us + PUSH_DEVICE_LIFETIME_DAYS * UTC_TIME_DAY_US;
 }
 
 bool push_device_is_refused(uint64_t since_us, uint64_t now_us)
 {
-    return now_us >= since_us + PUSH_DEVICE_REFUSED_DAYS * REGISTRATION_DAY_US;
+    return now_us >= since_us + PUSH_DEVICE_REFUSED_DAYS * UTC_TIME_DAY_US;
 }
 
 struct registration_walk {

@@ -6,7 +6,6 @@
  * Results live in the arena, and their texts end with a NUL. Pure. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/util/arena.h"

@@ -9,7 +9,6 @@
  * Threads: any, one at a time. Every call blocks. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/util/span.h"

@@ -4,8 +4,6 @@
  * Results live in the arena. Threads: any. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "base/net/egress.h"
 #include "base/util/arena.h"
 #include "presenced/store/v1/restore_store.pb-c.h"

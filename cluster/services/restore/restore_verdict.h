@@ -3,7 +3,6 @@
  * of probes of the original's nodes and of the peers (restore_probe.h). Pure. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -13,7 +12,7 @@
 
 /* After this long the replacement is the production cluster. An old node that is started by
  * mistake must not stop it. */
-#define RESTORE_VERDICT_PROVISIONAL_US (UINT64_C(24) * 3600 * 1000000)
+static constexpr uint64_t RESTORE_VERDICT_PROVISIONAL_US = UINT64_C(24) * 3600 * 1000000;
 
 /* Both in the order of their weight. */
 enum restore_verdict_node {

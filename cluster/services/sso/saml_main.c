@@ -23,12 +23,12 @@ enum { FIELD_SERVICE, FIELD_KEY, FIELD_PROVIDER, FIELD_RESPONSE, FIELD_TRANSPORT
 
 static char *saml_fields[FIELDS];
 
-static _Noreturn void saml_exit(int code)
+[[noreturn]] static void saml_exit(int code)
 {
     _exit(fflush(stdout) == 0 ? code : 1);
 }
 
-static _Noreturn void saml_reject(const char *what, int error)
+[[noreturn]] static void saml_reject(const char *what, int error)
 {
     (void)printf("%s (%s)", what, lasso_strerror(error));
     saml_exit(SAML_VERIFIER_REFUSED);

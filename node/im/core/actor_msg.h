@@ -8,7 +8,6 @@
  * Threads: actor_msg_post() on the sending worker, or on any thread if `from` is NULL. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -5,7 +5,6 @@
  * Pure: plain data; a zeroed table is valid and empty. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -14,7 +14,6 @@
  * Threads: all callbacks run on the user's worker. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/util/span.h"

@@ -3,7 +3,6 @@
  * the proposals that it batches across sessions. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -9,7 +9,6 @@
  * Threads: the user's worker. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/util/hashmap.h"

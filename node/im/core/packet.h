@@ -7,7 +7,6 @@
  * NUL-terminated. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/util/span.h"

@@ -6,7 +6,6 @@
  * Threads: the owning worker. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -37,7 +36,7 @@ struct recent_changes {
         uint8_t *row; /* packed */
         size_t size;
         uint64_t index;
-    } * items;         /* NULL before the first item */
+    } *items;          /* NULL before the first item */
     size_t item_count; /* total; the newest is at (item_count - 1) % RECENT_CHANGES_ITEMS_MAX */
     size_t
         place_count; /* total; the newest is at (place_count - 1) % RECENT_CHANGES_PLACES_MAX */

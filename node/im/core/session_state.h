@@ -5,7 +5,6 @@
  * Threads: one worker, no locks. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/event/wheel.h"

@@ -6,8 +6,6 @@
  * Release it with free(). */
 #pragma once
 
-#include <stdbool.h>
-
 #include "base/util/span.h"
 
 struct statedb_view;

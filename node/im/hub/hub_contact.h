@@ -13,7 +13,6 @@
  * Threads: the local user's worker. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -5,7 +5,6 @@
  * then on only that worker uses it. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -9,8 +9,6 @@
  * Threads: the hub's loop. Open it while the workers run, and close it before they stop. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "base/util/span.h"
 #include "node/im/record/record_table.h"
 

@@ -2,7 +2,6 @@
 /* The state of a hub, for the modules of this folder. Threads: the hub's loop. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -13,8 +13,6 @@
  * Threads: the hub's loop. Callbacks are asynchronous, and may stop any watcher. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "base/util/list.h"
 #include "base/util/span.h"
 #include "proto/presence/presence_state.h"

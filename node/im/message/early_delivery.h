@@ -13,7 +13,6 @@
  * Threads: the given session's worker. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/util/hashmap.h"

@@ -6,7 +6,6 @@
  * the feed. A row in flight to another session is not sent again. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct session;

@@ -28,7 +28,7 @@ struct position_batch {
         char *user, *with;
         struct span payload;
         uint64_t number;
-    } * items;
+    } *items;
     size_t count;
     struct wheel_timer timer;
     uint64_t due_ms;

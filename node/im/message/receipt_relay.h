@@ -14,7 +14,6 @@
  * Threads: the given worker, or the session's. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

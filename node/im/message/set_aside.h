@@ -10,8 +10,6 @@
  * Threads: the user's worker. */
 #pragma once
 
-#include <stdbool.h>
-
 struct session;
 
 /* Per session. Beyond these limits a join is refused, and a leave waits unacknowledged. */

@@ -6,7 +6,6 @@
  * Threads: the owning worker; trace_ask() from any thread. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -19,7 +19,6 @@
  * - The note comes from the last input that has one and agrees with the person's summary. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "proto/presence/presence_state.h"

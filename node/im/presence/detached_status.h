@@ -7,8 +7,6 @@
  * Threads: the user's worker. */
 #pragma once
 
-#include <stdbool.h>
-
 struct user;
 
 #define DETACHED_STATUS_NS "urn:presenced:session:0"

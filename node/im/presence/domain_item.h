@@ -6,8 +6,6 @@
  * Threads: domain_item_put() on the given worker; reads from any thread. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "base/util/span.h"
 #include "base/util/strbuf.h"
 

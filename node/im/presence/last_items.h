@@ -5,8 +5,6 @@
  * Threads: any worker. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "base/util/span.h"
 
 struct im_worker;

@@ -10,8 +10,6 @@
  * Threads: the user's worker. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "base/util/span.h"
 #include "base/util/strbuf.h"
 

@@ -7,7 +7,6 @@
  * Threads: any. All workers of a node share one. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "base/util/span.h"

@@ -13,7 +13,6 @@
  * Threads: the worker of the given user or session. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

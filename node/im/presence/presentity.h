@@ -16,7 +16,6 @@
  * Threads: the user's worker. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/event/mailbox.h"

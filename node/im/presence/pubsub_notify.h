@@ -6,7 +6,6 @@
  * Threads: the given worker, or that of the session. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "presenced/store/v1/store.pb-c.h"

@@ -10,7 +10,6 @@
  * Threads: the given worker. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/event/wheel.h"

@@ -5,7 +5,6 @@
  * Threads: the table's loop. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

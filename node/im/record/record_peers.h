@@ -3,7 +3,6 @@
  * for a key by rendezvous hashing. Plain data. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -11,7 +11,6 @@
  * table, and are never called from within a call to it. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

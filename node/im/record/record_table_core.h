@@ -4,7 +4,6 @@
  * Threads: the table's loop. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "node/im/record/record_peers.h"

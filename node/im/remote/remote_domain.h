@@ -19,7 +19,6 @@
  * Threads: the domain's worker; remote_domain_each() from any thread. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/util/span.h"

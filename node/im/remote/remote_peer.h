@@ -9,7 +9,6 @@
  * Threads: the given worker. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/util/span.h"

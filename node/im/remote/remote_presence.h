@@ -9,7 +9,6 @@
  * Threads: the given worker; remote_presence_notify() from any thread. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/util/span.h"

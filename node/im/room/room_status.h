@@ -16,7 +16,6 @@
  * Threads: the session's worker. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/util/span.h"

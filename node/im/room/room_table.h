@@ -6,7 +6,6 @@
  * Threads: the owning worker, except where stated. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/event/rwlock.h"

@@ -17,7 +17,6 @@
  * Threads: the session's worker; rooms_is() and rooms_service() from any thread. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/util/span.h"

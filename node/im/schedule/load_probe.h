@@ -10,7 +10,6 @@
  * Threads: the owning worker, which has one probe at a time. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "presenced/live/v1/live.pb-c.h"

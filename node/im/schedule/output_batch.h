@@ -11,7 +11,6 @@
  * Threads: the owning worker. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/event/wheel.h"

@@ -54,7 +54,7 @@ static bool scheduler_has_room(struct im_worker *w, enum scheduler_class class)
 static struct scheduler_task *scheduler_next(struct im_worker *w)
 {
     const struct scheduler_queue *best = NULL;
-    for (enum scheduler_class class = 0; class < SCHEDULER_CLASSES; class ++) {
+    for (enum scheduler_class class = 0; class < SCHEDULER_CLASSES; class++) {
         const struct scheduler_queue *q = &w->scheduler.queues[class];
         if (!TAILQ_EMPTY(&q->tasks) && (!best || q->served < best->served) &&
             scheduler_has_room(w, class))

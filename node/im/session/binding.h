@@ -11,8 +11,6 @@
  * until its client has confirmed the earlier ones. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "node/im/session/session.h"
 
 struct user;

@@ -7,7 +7,6 @@
  * Internal to binding.c and resumption.c. Threads: the user's worker. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/event/mailbox.h"

@@ -13,7 +13,6 @@
  * Threads: the user's worker (im_worker_of()). Span arguments are copied. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -7,8 +7,6 @@
  * freed */
 #pragma once
 
-#include <stdbool.h>
-
 #include "base/util/span.h"
 #include "node/im/session/session.h"
 

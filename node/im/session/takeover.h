@@ -10,7 +10,6 @@
  * Threads: the user's worker. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdlib.h>

@@ -5,7 +5,6 @@
  * Threads: the user's worker. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "presenced/store/v1/row.pb-c.h"

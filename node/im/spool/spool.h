@@ -12,7 +12,6 @@
  * Threads: the spool has its own. The functions may be called from any, unless noted. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/event/mailbox.h"

@@ -12,7 +12,6 @@
  * Threads: one at a time. The functions block on the disk. Errors are -errno. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/util/span.h"

@@ -5,7 +5,6 @@
  * Threads: the given worker. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct im_worker;

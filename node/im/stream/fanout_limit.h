@@ -7,7 +7,6 @@
  * Threads: the session's worker. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "base/event/wheel.h"

@@ -20,7 +20,6 @@
  * as XEP-0198 requires, while n keeps increasing. h is the low half. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -162,7 +161,7 @@ static inline uint64_t inbound_seq_safe_h(const struct inbound_seq *in, uint64_t
     return safe >> 32 == in->last_n >> 32 ? safe & UINT32_MAX : 0;
 }
 /* The n at which the client enables acknowledgements. */
-#define INBOUND_SEQ_ENABLED_N (UINT64_C(1) << 32)
+static constexpr uint64_t INBOUND_SEQ_ENABLED_N = UINT64_C(1) << 32;
 /* The client's count for an n. */
 static inline uint64_t inbound_seq_h(uint64_t n)
 {

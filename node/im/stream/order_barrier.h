@@ -15,7 +15,6 @@
  * Threads: the given worker. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/util/span.h"

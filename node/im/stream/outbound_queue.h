@@ -19,7 +19,6 @@
  *   marks. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -11,7 +11,6 @@
  * within PROGRESS_MIRRORED_MS, for the case that no node has the mirror any more. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -17,7 +17,6 @@
  * tests/model/receiver.pml has the rules. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

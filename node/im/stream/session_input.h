@@ -4,7 +4,6 @@
  * until it takes effect. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

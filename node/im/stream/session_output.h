@@ -4,7 +4,6 @@
  * limits ends after the current callback. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/util/span.h"

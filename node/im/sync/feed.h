@@ -8,7 +8,6 @@
  * transient stanza sent before a message was proposed therefore arrives first. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/event/mailbox.h"

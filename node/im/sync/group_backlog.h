@@ -9,7 +9,6 @@
  * Threads: the worker's. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/event/wheel.h"

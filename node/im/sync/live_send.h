@@ -9,7 +9,6 @@
  * Threads: the owning worker. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

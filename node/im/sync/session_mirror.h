@@ -6,7 +6,6 @@
  * Threads: the owning worker. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/util/span.h"

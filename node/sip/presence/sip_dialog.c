@@ -11,10 +11,7 @@ enum {
     RATE_PERIODIC_MIN_MS = 1000, /* a higher min-rate is lowered to this */
 };
 
-#define DIALOG_FIELD(type, name)                                                               \
-    {                                                                                          \
-        SIP_RECORD_##type, offsetof(struct sip_dialog, name)                                   \
-    }
+#define DIALOG_FIELD(type, name) {SIP_RECORD_##type, offsetof(struct sip_dialog, name)}
 
 static const struct sip_record_field dialog_fields[] = {
     DIALOG_FIELD(NUMBER, package),

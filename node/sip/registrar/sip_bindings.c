@@ -8,10 +8,7 @@
 #include "node/sip/core/sip_record.h"
 #include "node/sip/registrar/sip_device.h"
 
-#define BINDING_FIELD(type, name)                                                              \
-    {                                                                                          \
-        SIP_RECORD_##type, offsetof(struct sip_bindings_value, name)                           \
-    }
+#define BINDING_FIELD(type, name) {SIP_RECORD_##type, offsetof(struct sip_bindings_value, name)}
 
 static const struct sip_record_field binding_fields[] = {
     BINDING_FIELD(TEXT, user),

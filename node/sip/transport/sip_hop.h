@@ -9,7 +9,7 @@
 #include "base/net/cidr.h"
 #include "base/util/strbuf.h"
 
-enum sip_hop_transport {
+enum sip_hop_transport : uint16_t {
     SIP_HOP_UDP,
     SIP_HOP_TCP,
     SIP_HOP_TLS,
@@ -21,7 +21,7 @@ struct sip_hop {
     uint8_t address[CIDR_ADDRESS_SIZE]; /* IPv4 is mapped */
     uint32_t connection; /* names one connection of one node; 0 for UDP, or for any */
     uint16_t port;
-    uint16_t transport; /* enum sip_hop_transport */
+    enum sip_hop_transport transport;
 };
 
 bool sip_hop_is_v4(const struct sip_hop *hop);

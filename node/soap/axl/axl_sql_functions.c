@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/soap/axl/axl_sql_functions.h"
 
-#include <stdbool.h>
 #include <string.h>
 
 #include "base/util/macros.h"

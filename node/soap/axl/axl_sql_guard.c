@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/soap/axl/axl_sql_guard.h"
 
-#include <stdbool.h>
-
 #include "base/sys/monoclock.h"
 #include "base/util/macros.h"
 #include "base/util/mem.h"

@@ -117,10 +117,8 @@ static void pws_routes_serve_wsdl(struct httpd_request *http)
 }
 
 #define PWS_ROUTE(method)                                                                      \
-    {                                                                                          \
-        method, PWS_REQUEST_PATH "/*", pws_routes_serve, PWS_REQUEST_BODY_MAX,                 \
-            .too_large = pws_routes_refuse_large                                               \
-    }
+    {method, PWS_REQUEST_PATH "/*", pws_routes_serve, PWS_REQUEST_BODY_MAX,                    \
+     .too_large = pws_routes_refuse_large}
 
 const struct httpd_route pws_routes[] = {
     {"GET", PWS_REQUEST_PATH "/soap", .handle = pws_routes_serve_wsdl},

@@ -187,7 +187,7 @@ static void oauth_call_committed(int rc, const Store__Result *result, void *arg)
     struct oauth_call *call = arg;
     const bool is_applied = rc == 0;
     const bool is_done = is_applied && grant_revocation_is_done(result);
-    void (*refused)(struct oauth_call * call) = STEAL(call->refused);
+    void (*refused)(struct oauth_call *call) = STEAL(call->refused);
     if (is_done)
         call->next(call);
     else if (is_applied && refused)

@@ -194,10 +194,7 @@ static void scim_overloaded(struct httpd_request *http)
 }
 
 #define SCIM_ROUTE(method, path, body_max)                                                     \
-    {                                                                                          \
-        method, KINDS_SCIM_PATH path, scim_handle, body_max, scim_too_large, scim_overloaded,  \
-            NULL                                                                               \
-    }
+    {method, KINDS_SCIM_PATH path, scim_handle, body_max, scim_too_large, scim_overloaded, NULL}
 
 static const struct httpd_route scim_routes[] = {
     SCIM_ROUTE("POST", "/Groups*", SCIM_GROUP_BODY_MAX),

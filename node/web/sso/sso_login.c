@@ -37,7 +37,7 @@ enum {
 
 static const char *const sso_purpose_names[SSO_PURPOSES] = {"oauth", "console", "test"};
 
-_Static_assert((int)SSO_SITE_LOGIN_S <= (int)SINGLE_USE_LIFETIME_MAX_S, "a use is remembered");
+static_assert((int)SSO_SITE_LOGIN_S <= (int)SINGLE_USE_LIFETIME_MAX_S, "a use is remembered");
 
 struct sso_login *sso_login_new(struct oauth_call *call)
 {

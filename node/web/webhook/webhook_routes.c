@@ -15,8 +15,8 @@
 /* Bytes. A larger body is converted on the pool, so that logins do not wait for it. */
 enum { WEBHOOK_SMALL_BODY_MAX = 64 << 10 };
 
-_Static_assert((int)WEBHOOK_PAYLOAD_SIZE_MAX <= (int)HTTPD_RELAY_BODY_MAX,
-               "the public URL takes every post");
+static_assert((int)WEBHOOK_PAYLOAD_SIZE_MAX <= (int)HTTPD_RELAY_BODY_MAX,
+              "the public URL takes every post");
 
 struct webhook_service {
     const struct web_context *web;

@@ -10,7 +10,6 @@
  * Threads: the worker's loop. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/socket.h>
 

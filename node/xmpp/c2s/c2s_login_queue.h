@@ -6,8 +6,6 @@
  * Threads: the connections' loop. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "base/event/loop.h"
 #include "node/auth/login_batch.h"
 #include "node/auth/login_limit.h"

@@ -9,8 +9,6 @@
  * Threads: the connections' loop. */
 #pragma once
 
-#include <stdbool.h>
-
 enum { C2S_PARSER_LRU_MAX = 512 }; /* per worker: 6 MB */
 
 struct c2s;

@@ -5,8 +5,6 @@
  * Threads: the connection's loop. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "base/util/span.h"
 #include "base/util/strbuf.h"
 #include "proto/xmpp/stream/xmpp_stream.h"

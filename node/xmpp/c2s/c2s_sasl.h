@@ -7,7 +7,6 @@
  * Threads: the connection's loop. Events are always delivered asynchronously. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/socket.h>
 

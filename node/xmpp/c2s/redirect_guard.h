@@ -10,7 +10,6 @@
  * Threads: any. All workers share one instance, because a client may return to any of them. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/socket.h>
 

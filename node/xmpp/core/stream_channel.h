@@ -14,7 +14,6 @@
  * Threads: "Lower" functions on the connection's loop, "Upper" functions on the session's. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/util/arena.h"

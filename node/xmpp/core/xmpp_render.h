@@ -5,7 +5,6 @@
  * Threads: the user's worker. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "node/im/core/packet.h"

@@ -5,7 +5,6 @@
  * Threads: the user's worker only. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/socket.h>
 

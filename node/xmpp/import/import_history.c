@@ -2,6 +2,7 @@
 #include "node/xmpp/import/import_history.h"
 
 #include "base/util/cleanup.h"
+#include "base/util/utc_time.h"
 #include "cluster/services/directory/directory_domain.h"
 #include "node/xmpp/import/import_archived.h"
 #include "node/xmpp/import/import_earlier.h"
@@ -16,8 +17,6 @@
 #include "replication/read/read_address.h"
 #include "replication/read/read_archive.h"
 #include "replication/read/read_room.h"
-
-#define HISTORY_DAY_US UINT64_C(86400000000)
 
 /* An archive as it was before the call wrote to it. */
 struct history_archive {
@@ -118,8 +117,8 @@ static const struct history_archive *history_archive_of(struct import_migration 
     archive->is_standard = is_standard;
     archive->is_off =
         is_standard ? !m->call->has_archive : policy.kind == STORE__ARCHIVE_POLICY__KIND__OFF;
-    if (days > 0 && days < m->call->now_us / HISTORY_DAY_US)
-        archive->expired_us = m->call->now_us - days * HISTORY_DAY_US;
+    if (days > 0 && days < m->call->now_us / UTC_TIME_DAY_US)
+        archive->expired_us = m->call->now_us - days * UTC_TIME_DAY_US;
     *slot = archive;
     return archive;
 }

@@ -14,8 +14,6 @@
  * IQ handler (xmpp_iq.h). Threads: the user's worker. */
 #pragma once
 
-#include <stdbool.h>
-
 struct xml_node;
 struct xmpp_session;
 struct xmpp_iq;

@@ -5,8 +5,6 @@
  * Threads: the user's worker. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "proto/rpc/rpc_call.h"
 #include "proto/xml/xml_node.h"
 

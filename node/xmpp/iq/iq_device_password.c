@@ -33,8 +33,7 @@
 #include "replication/raft/level.h"
 #include "replication/read/read_device_password.h"
 
-#define DEVICE_DAY_US UINT64_C(86400000000)
-#define DEVICE_STALE  "Sign in again to make a device password"
+#define DEVICE_STALE "Sign in again to make a device password"
 
 enum { DEVICE_CLOCK_SKEW_S = 300 }; /* of the issuer of a token */
 
@@ -348,7 +347,7 @@ static const char *device_parse(const struct xml_node *payload, uint32_t days_ma
                            days > (days_max ? days_max : IQ_DEVICE_PASSWORD_DAYS_MAX)))
         return "The days must be a number from 1 to the longest lifetime that is allowed";
     device->created_us = monoclock_wall_us();
-    device->expires_us = days ? device->created_us + days * DEVICE_DAY_US : 0;
+    device->expires_us = days ? device->created_us + days * UTC_TIME_DAY_US : 0;
     return NULL;
 }
 

@@ -6,8 +6,6 @@
  */
 #pragma once
 
-#include <stdbool.h>
-
 struct xml_node;
 struct xmpp_iq;
 struct xmpp_session;

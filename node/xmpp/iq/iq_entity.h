@@ -6,8 +6,6 @@
  * IQ handlers (xmpp_iq.h). Threads: the user's worker. */
 #pragma once
 
-#include <stdbool.h>
-
 struct xml_node;
 struct xmpp_iq;
 

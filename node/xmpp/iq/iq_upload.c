@@ -13,6 +13,7 @@
 #include "base/util/err.h"
 #include "base/util/hex.h"
 #include "base/util/mem.h"
+#include "base/util/utc_time.h"
 #include "cluster/services/config/cluster_settings.h"
 #include "cluster/transfer/file_store.h"
 #include "node/im/core/im_commit.h"
@@ -31,8 +32,6 @@
 #include "replication/read/read.h"
 #include "replication/read/read_identity.h"
 #include "replication/read/routing.h"
-
-#define UPLOAD_DAY_US (UINT64_C(86400) * 1000000)
 
 bool iq_upload_is_for(const struct upload_config *place, struct span domain)
 {
@@ -104,7 +103,8 @@ static int upload_key(const struct xmpp_iq *iq, uint8_t ret_key[UPLOAD_SLOT_KEY_
 
 static struct xml_node *upload_retry_tomorrow(struct arena *arena, const Store__Result *result)
 {
-    return upload_stanza_retry(arena, (result->stamp_us / UPLOAD_DAY_US + 1) * UPLOAD_DAY_US);
+    return upload_stanza_retry(arena,
+                               (result->stamp_us / UTC_TIME_DAY_US + 1) * UTC_TIME_DAY_US);
 }
 
 /* Ticket format: the 4-byte size of the PUT URL; that URL, whose prefix is the GET URL; the

@@ -5,8 +5,6 @@
  * It serves users and components. Threads: the requester's worker. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "base/util/span.h"
 
 struct cluster_settings;

@@ -4,8 +4,6 @@
  * IQ handler (xmpp_iq.h). Threads: the user's worker. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "base/util/span.h"
 
 struct arena;

@@ -34,10 +34,10 @@ enum { PUBSUB_OFFERS_MAX = 256 }; /* roster groups in a configuration form */
 /* Parsed and stored options have their field flags in the same order. The stored flags start at
  * bit 2. */
 enum { PUBSUB_FIELDS_SHIFT = 2 };
-_Static_assert((int)PUBSUB_STANZA_WHITELIST == (int)STORE__ITEM_ACCESS__ACCESS_WHITELIST &&
-                   (int)PUBSUB_STANZA_LAST_ON_SUBSCRIBE ==
-                       (int)STORE__ITEM_LAST__LAST_ON_SUBSCRIBE,
-               "one order of words");
+static_assert((int)PUBSUB_STANZA_WHITELIST == (int)STORE__ITEM_ACCESS__ACCESS_WHITELIST &&
+                  (int)PUBSUB_STANZA_LAST_ON_SUBSCRIBE ==
+                      (int)STORE__ITEM_LAST__LAST_ON_SUBSCRIBE,
+              "one order of words");
 
 /* ---- Options ---------------------------------------------------------------------------- */
 

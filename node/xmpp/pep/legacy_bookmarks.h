@@ -6,8 +6,6 @@
  * Threads: the user's worker. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "base/util/span.h"
 
 struct pep_batch;

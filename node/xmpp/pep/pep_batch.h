@@ -3,8 +3,6 @@
  * them atomically. Borrows names, ids and payloads until pep_batch_commit(). */
 #pragma once
 
-#include <stdbool.h>
-
 #include "base/util/span.h"
 #include "node/im/session/session.h"
 #include "presenced/store/v1/store.pb-c.h"

@@ -5,8 +5,6 @@
  * Results are in the arena. Threads: any worker. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "base/util/span.h"
 
 struct arena;

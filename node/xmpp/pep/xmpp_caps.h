@@ -7,8 +7,6 @@
  * Threads: the user's worker. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "base/util/span.h"
 
 struct arena;

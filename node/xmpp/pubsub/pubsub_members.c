@@ -18,9 +18,9 @@
 #include "replication/read/read_item.h"
 #include "replication/read/read_wall.h"
 
-_Static_assert((int)PUBSUB_ADMIN_OWNER == (int)PUBSUB_PRIVILEGE(OWNER) &&
-                   (int)PUBSUB_ADMIN_MEMBER == (int)PUBSUB_PRIVILEGE(MEMBER),
-               "the affiliations have the same order");
+static_assert((int)PUBSUB_ADMIN_OWNER == (int)PUBSUB_PRIVILEGE(OWNER) &&
+                  (int)PUBSUB_ADMIN_MEMBER == (int)PUBSUB_PRIVILEGE(MEMBER),
+              "the affiliations have the same order");
 
 /* ---- Changes ---------------------------------------------------------------------------- */
 

@@ -19,8 +19,8 @@
 #include "replication/raft/level.h"
 #include "replication/read/read_item.h"
 
-_Static_assert((int)PUBSUB_ADMIN_MODEL_OPEN == (int)STORE__PUBSUB_PUBLISH_MODEL__PUBLISH_OPEN,
-               "the publish models have the same order");
+static_assert((int)PUBSUB_ADMIN_MODEL_OPEN == (int)STORE__PUBSUB_PUBLISH_MODEL__PUBLISH_OPEN,
+              "the publish models have the same order");
 
 static const struct pubsub_stanza_options pubsub_service_defaults = {
     .access = PUBSUB_STANZA_OPEN, .last = PUBSUB_STANZA_LAST_ON_SUBSCRIBE, .items_max = 100};

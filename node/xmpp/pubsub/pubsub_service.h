@@ -8,8 +8,6 @@
  * IQ handler (xmpp_iq.h) for local users. Threads: the user's worker. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "base/util/span.h"
 
 struct im;

@@ -9,8 +9,6 @@
  * the user's worker. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "base/event/wheel.h"
 #include "base/sys/token_bucket.h"
 #include "base/util/arena.h"

@@ -5,8 +5,6 @@
  * Threads: the user's worker. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "base/util/span.h"
 
 struct xmpp_session;

@@ -2,8 +2,6 @@
 /* The priority of a client's elements (scheduler.h). Pure. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "node/im/schedule/scheduler.h"
 
 struct xml_node;

@@ -9,7 +9,6 @@
  * Threads: xmpp_session_start() on the connection's loop; the rest on the user's worker. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/socket.h>
 

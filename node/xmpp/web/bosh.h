@@ -17,7 +17,6 @@
  * on the loop that currently holds it, as shown above. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/socket.h>
 

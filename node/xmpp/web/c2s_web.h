@@ -8,7 +8,6 @@
  * Threads: the connection's loop. */
 #pragma once
 
-#include <stdbool.h>
 #include <sys/socket.h>
 
 #include "base/util/span.h"

@@ -3,8 +3,6 @@
  * by the login that upload.private requires. Threads: the connection's loop. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "base/util/span.h"
 
 struct c2s;

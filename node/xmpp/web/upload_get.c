@@ -14,6 +14,7 @@
 #include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
+#include "base/util/utc_time.h"
 #include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/login/login_event.h"
 #include "cluster/transfer/file_service.h"
@@ -30,8 +31,6 @@
 #include "replication/read/read_compliance.h"
 #include "replication/read/read_node.h"
 #include "replication/replica.h"
-
-#define GET_DAY_US (UINT64_C(86400) * 1000000)
 
 /* A download in progress:
  *
@@ -260,7 +259,7 @@ static bool get_is_expired(const struct upload_get *g)
 
     cluster_settings_get(&settings, view);
     return settings.upload_keep_days > 0 &&
-           g->label.created_us + settings.upload_keep_days * GET_DAY_US <
+           g->label.created_us + settings.upload_keep_days * UTC_TIME_DAY_US <
                monoclock_earliest_us();
 }
 

@@ -7,8 +7,6 @@
  * Threads: the connection's loop. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "base/util/span.h"
 #include "proto/auth/upload_slot.h"
 

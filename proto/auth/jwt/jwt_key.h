@@ -7,7 +7,6 @@
  * Threads: any, but one thread at a time per key. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "base/util/span.h"

@@ -3,7 +3,6 @@
  * the login was refused. Pure. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/util/span.h"

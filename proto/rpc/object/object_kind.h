@@ -12,7 +12,6 @@
 #pragma once
 
 #include <protobuf-c/protobuf-c.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -113,10 +112,7 @@ struct object_kind_table {
 #define OBJECT_MESSAGES(kind, Name, name)                                                      \
     OBJECT_SINGLETON_MESSAGES(kind, Name, name), .list = &admin__##name##_list__descriptor
 #define OBJECT_FIELDS(array) .fields = (array), .field_count = COUNT_OF(array)
-#define OBJECT_KINDS(array)                                                                    \
-    {                                                                                          \
-        .kinds = (array), .count = COUNT_OF(array)                                             \
-    }
+#define OBJECT_KINDS(array)  {.kinds = (array), .count = COUNT_OF(array)}
 
 /* The nth of all kinds, or NULL after the last. */
 const struct object_kind *object_kind_at(size_t n);

@@ -7,7 +7,7 @@
 #include "base/util/hex.h"
 #include "proto/xml/xml_builder.h"
 
-#define DIALOG_INFO_HASH_START UINT64_C(0xcbf29ce484222325)
+static constexpr uint64_t DIALOG_INFO_HASH_START = 0xcbf29ce484222325;
 
 /* By enum presence_dialog_state and enum presence_dialog_direction. */
 static const char *const dialog_info_states[] = {"terminated", "trying",    "proceeding",

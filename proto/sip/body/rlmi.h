@@ -3,8 +3,6 @@
  * an RLMI document and one part for each resource that has state. Pure. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "base/util/strbuf.h"
 
 #define RLMI_TYPE           "application/rlmi+xml"

@@ -2,8 +2,6 @@
 /* Writes the body of the watcher information package (RFC 3858). Pure. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "base/util/strbuf.h"
 
 #define WATCHERINFO_TYPE "application/watcherinfo+xml"

@@ -40,7 +40,7 @@ static const struct {
     [STANZA_ERROR_UNDEFINED_CONDITION] = {"undefined-condition", STANZA_ERROR_CANCEL, "500"},
     [STANZA_ERROR_UNEXPECTED_REQUEST] = {"unexpected-request", STANZA_ERROR_WAIT, "400"},
 };
-_Static_assert(COUNT_OF(conditions) == STANZA_ERROR_CONDITIONS, "every condition has a row");
+static_assert(COUNT_OF(conditions) == STANZA_ERROR_CONDITIONS, "every condition has a row");
 
 static const char *const type_names[] = {
     [STANZA_ERROR_AUTH] = "auth",         [STANZA_ERROR_CANCEL] = "cancel",

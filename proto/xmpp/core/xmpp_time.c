@@ -4,8 +4,8 @@
 #include "base/util/cursor.h"
 #include "base/util/err.h"
 
-#define US_PER_SECOND UINT64_C(1000000)
-#define DAY_SECONDS   86400
+static constexpr uint64_t US_PER_SECOND = 1000000;
+#define DAY_SECONDS 86400
 
 /* Days from 1970-01-01 to a Gregorian date. The calculation starts years in March, so that the
  * leap day comes last. */

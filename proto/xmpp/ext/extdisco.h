@@ -2,8 +2,6 @@
 /* External service discovery (XEP-0215), for the services that clients need for calls. Pure. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "proto/auth/turn_server.h"
 #include "proto/xml/xml_node.h"
 

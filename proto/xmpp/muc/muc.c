@@ -21,7 +21,7 @@ static const char *const muc_status_codes[] = {"100", "101", "102", "103", "104"
                                                "171", "172", "173", "201", "210", "301", "303",
                                                "307", "321", "322", "332", "333"};
 enum { MUC_STATUSES = COUNT_OF(muc_status_codes) };
-_Static_assert(MUC_STATUS_FAULT == 1 << (MUC_STATUSES - 1), "every status has a code");
+static_assert(MUC_STATUS_FAULT == 1 << (MUC_STATUSES - 1), "every status has a code");
 
 const char *muc_affiliation_name(enum muc_affiliation affiliation)
 {

@@ -258,8 +258,8 @@ static const struct {
      MUC_CONFIG_BOOL, MUC_CONFIG_AT(limits_mentions)},
 };
 enum { MUC_CONFIG_FIELDS = COUNT_OF(muc_config_fields) };
-_Static_assert(MUC_CONFIG_HAS_LIMITS_MENTIONS == 1 << (MUC_CONFIG_FIELDS - 1),
-               "every field has a row");
+static_assert(MUC_CONFIG_HAS_LIMITS_MENTIONS == 1 << (MUC_CONFIG_FIELDS - 1),
+              "every field has a row");
 
 /* The other options of XEP-0045, 15.5.3, with the values that describe every room. */
 static const struct dataform_fixed muc_config_fixed[] = {

@@ -33,8 +33,8 @@ static const char *const condition_names[] = {
     [STREAM_ERROR_UNSUPPORTED_STANZA_TYPE] = "unsupported-stanza-type",
     [STREAM_ERROR_UNSUPPORTED_VERSION] = "unsupported-version",
 };
-_Static_assert(COUNT_OF(condition_names) == STREAM_ERROR_CONDITIONS,
-               "every condition has a name");
+static_assert(COUNT_OF(condition_names) == STREAM_ERROR_CONDITIONS,
+              "every condition has a name");
 
 const char *stream_error_name(enum stream_error_condition condition)
 {

@@ -8,8 +8,6 @@
  * Pure. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "base/util/strbuf.h"
 #include "proto/xml/xml_reader.h"
 

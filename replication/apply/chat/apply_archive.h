@@ -2,8 +2,6 @@
 /* Message archives: their rows, and how long they are kept. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "base/util/span.h"
 #include "presenced/store/v1/store.pb-c.h"
 

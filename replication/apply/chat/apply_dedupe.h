@@ -12,8 +12,6 @@
  * waits on the node that the client has left. Then the original is the duplicate. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "base/util/span.h"
 #include "presenced/store/v1/store.pb-c.h"
 

@@ -4,8 +4,6 @@
  * readers hide its files (read_upload.h), so an undo brings both back. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "presenced/store/v1/store.pb-c.h"
 
 struct apply;

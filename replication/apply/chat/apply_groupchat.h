@@ -4,7 +4,6 @@
  * codes. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/util/span.h"

@@ -4,7 +4,6 @@
  * many are pending, and rewritten rows stay small. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

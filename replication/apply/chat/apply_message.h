@@ -7,8 +7,6 @@
  * removed when no archive or inbox refers to it. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "base/util/span.h"
 #include "presenced/store/v1/store.pb-c.h"
 #include "replication/apply/refusal.h"

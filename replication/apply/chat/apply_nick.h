@@ -2,8 +2,6 @@
 /* The nicknames that no occupant of any room may have. */
 #pragma once
 
-#include <stdbool.h>
-
 struct apply;
 
 /* Whether it is the server's own nickname, has the mark of a webhook, or imitates either. */

@@ -3,8 +3,6 @@
  * feed row. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "presenced/store/v1/store.pb-c.h"
 #include "replication/apply/chat/apply_room_row.h"
 

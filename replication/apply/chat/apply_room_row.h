@@ -6,7 +6,6 @@
  * the command. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "base/util/span.h"

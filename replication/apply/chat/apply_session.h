@@ -8,7 +8,6 @@
  * resumption can still report h. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "base/util/span.h"

@@ -5,8 +5,6 @@
  * leaving. Higher values have more privileges, except for outcasts, who are never occupants. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "presenced/store/v1/store.pb-c.h"
 
 /* Short names for the affiliations and roles. */

@@ -4,8 +4,6 @@
  * existing holds are counted. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "presenced/store/v1/store.pb-c.h"
 
 struct apply;

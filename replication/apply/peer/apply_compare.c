@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "replication/apply/peer/apply_compare.h"
 
+#include "base/util/utc_time.h"
 #include "replication/apply/peer/apply_compare_directory.h"
 #include "replication/apply/peer/apply_compare_state.h"
 #include "replication/apply/peer/apply_compare_subscriptions.h"
@@ -14,7 +15,7 @@
 #define COMPARE_KIND(name) PEERING__COMPARISON__KIND__##name
 
 /* A run is about the time at which it began. */
-#define COMPARE_RUN_AHEAD_US (UINT64_C(100) * 365 * 86400 * 1000000)
+static constexpr uint64_t COMPARE_RUN_AHEAD_US = UTC_TIME_DAY_US * 365 * 100;
 
 /* The owner's limits for one log entry. The holder's are twice as high, so that it never
  * shortens a range that is equal. */

@@ -6,7 +6,6 @@
  * queue, which the first item opens. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/util/span.h"

@@ -13,8 +13,6 @@
  * removes the items up to `position`, or with an `error` drops the component. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "presenced/store/v1/store.pb-c.h"
 
 struct apply;

@@ -7,8 +7,6 @@
  * which includes all parts of a move, is paced by the link, and takes no room from the rest. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "replication/apply/apply.h"
 
 enum {

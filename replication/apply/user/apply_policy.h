@@ -4,7 +4,6 @@
  * anyway. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/util/span.h"

@@ -23,7 +23,8 @@ enum {
     PURGE_CONTACT_COST = 4, /* cost of one conversation's scans, in rows */
 };
 
-#define PURGE_PLACED (UINT64_C(1) << 63) /* in a cursor: the rest is a placed row's time */
+/* In a cursor: the rest is a placed row's time. */
+static constexpr uint64_t PURGE_PLACED = UINT64_C(1) << 63;
 
 enum purge_phase {
     PURGE_OWN,        /* the user's archive */

@@ -10,7 +10,6 @@
  * reaches it. An archive on hold loses nothing. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/util/span.h"

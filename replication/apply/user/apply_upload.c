@@ -2,6 +2,7 @@
 #include "replication/apply/user/apply_upload.h"
 
 #include "base/util/cleanup.h"
+#include "base/util/utc_time.h"
 #include "presenced/store/v1/upload_store.pb-c.h"
 #include "replication/apply/apply.h"
 #include "replication/apply/apply_time.h"
@@ -11,8 +12,6 @@
 #include "replication/apply/user/apply_address.h"
 #include "replication/raft/level.h"
 #include "replication/read/read_expiry.h"
-
-#define UPLOAD_DAY_US (UINT64_C(86400) * 1000000)
 
 enum { UPLOAD_TRIM_ROWS = 4 };
 
@@ -44,7 +43,7 @@ static void upload_trim_rows(struct apply *a, const Store__UploadGrant *c)
         apply_list_range(a, KEYSPACE_MENTIONS, strbuf_span(&upper), UPLOAD_TRIM_ROWS);
     for (size_t i = 0; i < rows.count; i++) {
         const Store__UploadRow *row = APPLY_UNPACK(a, rows.rows[i].value, store__upload_row);
-        if (row && row->stamp_us + UPLOAD_DAY_US < before_us && !upload_is_needed(row))
+        if (row && row->stamp_us + UTC_TIME_DAY_US < before_us && !upload_is_needed(row))
             apply_delete_key(a, KEYSPACE_MENTIONS, rows.rows[i].key);
     }
 }
@@ -96,7 +95,7 @@ void apply_upload_revoke(struct apply *a, const char *account, bool is_erased)
 void apply_upload_grant(struct apply *a, const Store__UploadGrant *c)
 {
     const struct span user = span_text(c->user);
-    const uint64_t day = a->stamp_us / UPLOAD_DAY_US;
+    const uint64_t day = a->stamp_us / UTC_TIME_DAY_US;
     const uint64_t size = MAX(c->size, APPLY_UPLOAD_SIZE_MIN);
 
     if (!apply_is_requester(a, user))

@@ -3,8 +3,6 @@
  * store (cluster/transfer/file_store.h). */
 #pragma once
 
-#include <stdbool.h>
-
 #include "presenced/store/v1/store.pb-c.h"
 
 struct apply;

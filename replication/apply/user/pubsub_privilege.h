@@ -3,8 +3,6 @@
  * bare JID. Pure. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "base/util/span.h"
 #include "presenced/store/v1/store.pb-c.h"
 #include "replication/apply/refusal.h"

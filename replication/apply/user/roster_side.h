@@ -2,7 +2,6 @@
 /* One user's stored roster row for a contact, while a command changes it. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/util/span.h"

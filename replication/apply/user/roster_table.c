@@ -7,18 +7,9 @@ enum { ROSTER_TABLE_KINDS = 4 };
 
 /* One column per stanza type, in the order of enum SubscribeKind: subscribe, subscribed,
  * unsubscribe, unsubscribed. */
-#define PASS(state)                                                                            \
-    {                                                                                          \
-        ROSTER_TABLE_##state, true, false                                                      \
-    }
-#define DROP(state)                                                                            \
-    {                                                                                          \
-        ROSTER_TABLE_##state, false, false                                                     \
-    }
-#define AUTO(state)                                                                            \
-    {                                                                                          \
-        ROSTER_TABLE_##state, false, true                                                      \
-    }
+#define PASS(state) {ROSTER_TABLE_##state, true, false}
+#define DROP(state) {ROSTER_TABLE_##state, false, false}
+#define AUTO(state) {ROSTER_TABLE_##state, false, true}
 
 /* RFC 6121, A.2.1, A.2.3, A.2.2, A.2.4. */
 static const struct roster_table_move outbound[ROSTER_TABLE_STATES][ROSTER_TABLE_KINDS] = {

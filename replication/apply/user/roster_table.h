@@ -7,8 +7,6 @@
  * as a flag. Pure; threads: any. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "presenced/store/v1/store.pb-c.h"
 
 /* RFC 6121, A.1. "Out": the user's request is pending; "in": the contact's. */

@@ -268,7 +268,7 @@ static void bursts_change_status(struct load_world *w, struct load_client *c)
 /* For --seconds, --rate clients a second log in or out, change their status, or write. */
 static int bursts_mix(struct load_world *w, uint32_t unused)
 {
-    static void (*const actions[])(struct load_world * w, struct load_client * c) = {
+    static void (*const actions[])(struct load_world *w, struct load_client *c) = {
         bursts_leave, bursts_change_status, bursts_change_status, bursts_write_to_room,
         bursts_write_to_room};
     struct bursts *b = bursts_of(w);

@@ -21,21 +21,13 @@ struct option_row {
 
 #define FIELD(field) offsetof(struct load_options, field)
 #define TEXT(name, field, standard, help)                                                      \
-    {                                                                                          \
-        name, OPTION_TEXT, FIELD(field), standard, 0, 0, {NULL}, help                          \
-    }
+    {name, OPTION_TEXT, FIELD(field), standard, 0, 0, {NULL}, help}
 #define NUMBER(name, field, standard, min, max, help)                                          \
-    {                                                                                          \
-        name, OPTION_NUMBER, FIELD(field), standard, min, max, {NULL}, help                    \
-    }
+    {name, OPTION_NUMBER, FIELD(field), standard, min, max, {NULL}, help}
 #define SECONDS(name, field, standard, help)                                                   \
-    {                                                                                          \
-        name, OPTION_SECONDS, FIELD(field), standard, 0, 86400000, {NULL}, help                \
-    }
+    {name, OPTION_SECONDS, FIELD(field), standard, 0, 86400000, {NULL}, help}
 #define CHOICE(name, field, standard, help, ...)                                               \
-    {                                                                                          \
-        name, OPTION_CHOICE, FIELD(field), standard, 0, 0, {__VA_ARGS__}, help                 \
-    }
+    {name, OPTION_CHOICE, FIELD(field), standard, 0, 0, {__VA_ARGS__}, help}
 
 static const struct option_row rows[] = {
     TEXT("address", address, "127.0.0.1", "IPv4 address of the server; ADDRESS,...: in turn"),

@@ -3,7 +3,6 @@
  * Texts point into argv. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 

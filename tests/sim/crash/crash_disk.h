@@ -11,8 +11,6 @@
  * Single-threaded plain data. A zeroed struct is an empty disk. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "base/sys/prng.h"
 #include "base/util/strbuf.h"
 #include "tests/sim/crash/crash_journal.h"

@@ -7,7 +7,6 @@
  * code under test needs no hooks. Single-threaded. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -5,7 +5,6 @@
  * in order, and the current presence of the others. service_judge.c checks that. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "tests/sim/sim_program.h"

@@ -7,7 +7,6 @@
  * Single-threaded. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "tests/sim/service/service_cluster.h"

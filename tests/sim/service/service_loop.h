@@ -9,7 +9,6 @@
  * Single-threaded; one simulation at a time. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -7,8 +7,6 @@
  * Single-threaded; at most one mutant is active. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "tests/sim/sim_program.h"
 
 enum service_mutant {

@@ -5,7 +5,6 @@
  * Single-threaded. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "replication/raft/read_index.h"

@@ -138,10 +138,10 @@ static void front_packet(void *arg, const struct packet *p, enum packet_wrap wra
         strbuf_printf(out, "E %zu %s", service_log_find_returned(s->device->service, p->index),
                       p->refusal);
     else
-        strbuf_printf(out, "%c %.*s @%" PRIu64 "%s", "MSR"[wrap], SPAN_ARG(p->body), p -> index,
-                      p -> spool_sequence ? " spooled"
-                           : is_delayed   ? " late"
-                                          : "");
+        strbuf_printf(out, "%c %.*s @%" PRIu64 "%s", "MSR"[wrap], SPAN_ARG(p->body), p->index,
+                      p->spool_sequence ? " spooled"
+                      : is_delayed      ? " late"
+                                        : "");
 }
 
 static void front_presence(void *arg, const struct presence *p, struct strbuf *out)

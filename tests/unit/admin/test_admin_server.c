@@ -3,7 +3,6 @@
  * made, a socket file of the right mode, and an end with a call still open. */
 #include "tests/support/unit.h"
 
-#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>

@@ -15,7 +15,6 @@
 #pragma once
 
 #include <openssl/x509.h>
-#include <stdbool.h>
 
 struct phone_admission;
 struct replica;

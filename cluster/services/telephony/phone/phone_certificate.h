@@ -3,7 +3,6 @@
 #pragma once
 
 #include <openssl/x509.h>
-#include <stdbool.h>
 
 /* The certificates of a PEM text as trust anchors; for an empty text the system's. NULL when
  * the text holds no certificate. The caller frees it with X509_STORE_free(). */

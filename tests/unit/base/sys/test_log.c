@@ -19,14 +19,9 @@ struct line_case {
 #define JSON_START "{\"ts\":\"2026-11-22T19:55:23.123Z\",\"level\":\"warn\",\"node\":\"n1\","
 
 /* A compound literal, which the macros of log.h are, is no constant initializer. */
-#define END                                                                                    \
-    {                                                                                          \
-        .kind = LOG_KIND_END                                                                   \
-    }
+#define END {.kind = LOG_KIND_END}
 #define NUMBER(key_, kind_, unit_, number_)                                                    \
-    {                                                                                          \
-        .key = (key_), .kind = (kind_), .unit = (unit_), .number = (number_)                   \
-    }
+    {.key = (key_), .kind = (kind_), .unit = (unit_), .number = (number_)}
 
 static const struct line_case lines[] = {
     {"plain",

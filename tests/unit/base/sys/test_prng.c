@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "tests/support/unit.h"
 
-#include <stdbool.h>
-
 #include "base/sys/prng.h"
 
 /* xoshiro256** of state {1, 2, 3, 4}: the authors' reference values. */

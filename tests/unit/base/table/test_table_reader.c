@@ -10,10 +10,7 @@ static const struct table_column columns[] = {
 };
 static const struct table_layout layout = {columns, 2, 2, true, false};
 
-#define BYTES(literal)                                                                         \
-    {                                                                                          \
-        literal, sizeof(literal) - 1                                                           \
-    }
+#define BYTES(literal) {literal, sizeof(literal) - 1}
 
 struct table_case {
     const char *name;

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "tests/support/unit.h"
 
-#include <stdalign.h>
-
 #include "base/util/arena.h"
 
 static void memory_is_zeroed_aligned_and_apart(void **state)

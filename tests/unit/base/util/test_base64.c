@@ -12,10 +12,7 @@ struct base64_case {
     struct span value;
 };
 
-#define TEXT(literal)                                                                          \
-    {                                                                                          \
-        ("" literal ""), sizeof(literal) - 1                                                   \
-    }
+#define TEXT(literal) {("" literal ""), sizeof(literal) - 1}
 static const struct base64_case base64_cases[] = {
     {"empty", TEXT(""), 0, TEXT("")},
     {"one byte", TEXT("Zg=="), 0, TEXT("f")},

@@ -32,10 +32,10 @@ static void keeps_const(void **state)
     const struct inner *fixed = &o.middle;
 
     (void)state;
+    assert_true(__builtin_types_compatible_p(typeof(CONTAINER_OF(fixed, struct outer, middle)),
+                                             const struct outer *));
     assert_true(__builtin_types_compatible_p(
-        __typeof__(CONTAINER_OF(fixed, struct outer, middle)), const struct outer *));
-    assert_true(__builtin_types_compatible_p(
-        __typeof__(CONTAINER_OF(&o.middle, struct outer, middle)), struct outer *));
+        typeof(CONTAINER_OF(&o.middle, struct outer, middle)), struct outer *));
     assert_ptr_equal(CONTAINER_OF(fixed, struct outer, middle), &o);
 }
 

@@ -12,10 +12,7 @@ struct utf8_case {
     bool is_valid;
 };
 
-#define TEXT(literal)                                                                          \
-    {                                                                                          \
-        ("" literal ""), sizeof(literal) - 1                                                   \
-    }
+#define TEXT(literal) {("" literal ""), sizeof(literal) - 1}
 static const struct utf8_case utf8_cases[] = {
     {"empty", TEXT(""), true},
     {"NUL", TEXT("a\0b"), true},

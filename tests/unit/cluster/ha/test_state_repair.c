@@ -6,10 +6,10 @@
 enum { SELF = 5, NOW_MS = 100000 };
 
 #define NODE(id_, integrity_, applied)                                                         \
-    {                                                                                          \
-        .id = (id_), .applied_index = (applied), .integrity = CLUSTER_INTEGRITY_##integrity_,  \
-        .has_state = true                                                                      \
-    }
+    {.id = (id_),                                                                              \
+     .applied_index = (applied),                                                               \
+     .integrity = CLUSTER_INTEGRITY_##integrity_,                                              \
+     .has_state = true}
 
 static const struct row {
     const char *name;

@@ -5,7 +5,6 @@
 
 #include <arpa/inet.h>
 #include <netinet/in.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -197,10 +196,7 @@ struct trust_case {
     bool is_trusted;
 };
 
-#define TEXT(literal)                                                                          \
-    {                                                                                          \
-        ("" literal ""), sizeof(literal) - 1                                                   \
-    }
+#define TEXT(literal) {("" literal ""), sizeof(literal) - 1}
 static const struct trust_case trust_cases[] = {
     {"one address", TEXT("192.0.2.1"), "192.0.2.1", 0, true},
     {"another address", TEXT("192.0.2.1"), "192.0.2.2", 0, false},

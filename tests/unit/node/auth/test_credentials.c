@@ -280,15 +280,12 @@ struct request_case {
     bool is_guess;
 };
 
-#define TEXT(literal)                                                                          \
-    {                                                                                          \
-        ("" literal ""), sizeof(literal) - 1                                                   \
-    }
-#define DONE       SASL_EXCHANGE_SUCCESS, SASL_CONDITION_NONE, false
-#define WRONG      SASL_EXCHANGE_FAILURE, SASL_CONDITION_NOT_AUTHORIZED, true
-#define NOBODY     SASL_EXCHANGE_FAILURE, SASL_CONDITION_NOT_AUTHORIZED, false
-#define DISABLED   SASL_EXCHANGE_FAILURE, SASL_CONDITION_ACCOUNT_DISABLED, false
-#define CHALLENGED SASL_EXCHANGE_CHALLENGE, SASL_CONDITION_NONE, false
+#define TEXT(literal) {("" literal ""), sizeof(literal) - 1}
+#define DONE          SASL_EXCHANGE_SUCCESS, SASL_CONDITION_NONE, false
+#define WRONG         SASL_EXCHANGE_FAILURE, SASL_CONDITION_NOT_AUTHORIZED, true
+#define NOBODY        SASL_EXCHANGE_FAILURE, SASL_CONDITION_NOT_AUTHORIZED, false
+#define DISABLED      SASL_EXCHANGE_FAILURE, SASL_CONDITION_ACCOUNT_DISABLED, false
+#define CHALLENGED    SASL_EXCHANGE_CHALLENGE, SASL_CONDITION_NONE, false
 static const struct request_case request_cases[] = {
     {"PLAIN", "PLAIN", TEXT("\0alice\0secret"), DONE},
     {"PLAIN, wrong password", "PLAIN", TEXT("\0alice\0secreT"), WRONG},

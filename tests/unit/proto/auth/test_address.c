@@ -18,12 +18,9 @@ struct address_case {
 };
 
 /* SPAN() as a constant initializer. */
-#define TEXT(literal)                                                                          \
-    {                                                                                          \
-        ("" literal ""), sizeof(literal) - 1                                                   \
-    }
-#define OK(l, d, r) 0, (l), (d), (r)
-#define BAD         ERR_INVALID, NULL, NULL, NULL
+#define TEXT(literal) {("" literal ""), sizeof(literal) - 1}
+#define OK(l, d, r)   0, (l), (d), (r)
+#define BAD           ERR_INVALID, NULL, NULL, NULL
 static const struct address_case address_cases[] = {
     {"full", TEXT("alice@demo.example/desk"), OK("alice", "demo.example", "desk")},
     {"bare", TEXT("alice@demo.example"), OK("alice", "demo.example", NULL)},

@@ -7,14 +7,8 @@
 #include "proto/auth/certificate_identity.h"
 #include "tests/support/certificate.h"
 
-#define TEXT(literal)                                                                          \
-    {                                                                                          \
-        ("" literal ""), sizeof(literal) - 1                                                   \
-    }
-#define XMPP(literal)                                                                          \
-    {                                                                                          \
-        NID_XmppAddr, V_ASN1_UTF8STRING, TEXT(literal)                                         \
-    }
+#define TEXT(literal) {("" literal ""), sizeof(literal) - 1}
+#define XMPP(literal) {NID_XmppAddr, V_ASN1_UTF8STRING, TEXT(literal)}
 enum { NAMES_MAX = 10 };
 
 struct identity_case {

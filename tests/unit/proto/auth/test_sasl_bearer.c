@@ -53,10 +53,7 @@ static void initial_responses(void **state)
     }
 }
 
-#define TEXT(literal)                                                                          \
-    {                                                                                          \
-        (literal), sizeof(literal) - 1                                                         \
-    }
+#define TEXT(literal)  {(literal), sizeof(literal) - 1}
 #define OAUTH(authzid) TEXT("n," authzid ",\001auth=Bearer t\001\001")
 
 static void token_decides_who_signs_in(void **state)

@@ -6,10 +6,7 @@
 #include "proto/auth/sasl_exchange.h"
 #include "tests/support/scram_client.h"
 
-#define TEXT(literal)                                                                          \
-    {                                                                                          \
-        ("" literal ""), sizeof(literal) - 1                                                   \
-    }
+#define TEXT(literal) {("" literal ""), sizeof(literal) - 1}
 static const uint8_t nonce[SASL_EXCHANGE_NONCE_SIZE] = {1, 2, 3};
 static const struct certificate_identity two_names = {
     {TEXT("alice@demo.example"), TEXT("bob@demo.example"), TEXT("carol@other.example")}, 3};

@@ -12,10 +12,7 @@ struct saslprep_case {
     struct span out;
 };
 
-#define TEXT(literal)                                                                          \
-    {                                                                                          \
-        ("" literal ""), sizeof(literal) - 1                                                   \
-    }
+#define TEXT(literal) {("" literal ""), sizeof(literal) - 1}
 static const struct saslprep_case saslprep_cases[] = {
     {"soft hyphen goes", TEXT("I\302\255X"), 0, TEXT("IX")},
     {"user stays", TEXT("user"), 0, TEXT("user")},

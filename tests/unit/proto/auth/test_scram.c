@@ -67,12 +67,9 @@ struct first_case {
     const char *want_authzid;
 };
 
-#define TEXT(literal)                                                                          \
-    {                                                                                          \
-        ("" literal ""), sizeof(literal) - 1                                                   \
-    }
-#define UNUSABLE SASL_CONDITION_INVALID_MECHANISM, NULL, NULL
-#define BAD      SASL_CONDITION_MALFORMED_REQUEST, NULL, NULL
+#define TEXT(literal) {("" literal ""), sizeof(literal) - 1}
+#define UNUSABLE      SASL_CONDITION_INVALID_MECHANISM, NULL, NULL
+#define BAD           SASL_CONDITION_MALFORMED_REQUEST, NULL, NULL
 static const struct first_case first_cases[] = {
     {"no binding", TEXT("n,,n=u,r=x"), NOTHING, 0, "u", ""},
     {"n though -PLUS was offered", TEXT("n,,n=u,r=x"), PLUS_OFFERED, 0, "u", ""},

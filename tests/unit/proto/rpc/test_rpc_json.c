@@ -2,8 +2,6 @@
 /* The proto3 mapping of messages to JSON. */
 #include "tests/support/unit.h"
 
-#include <stdbool.h>
-
 #include "base/util/strbuf.h"
 #include "presenced/admin/v1/admin.pb-c.h"
 #include "proto/rpc/rpc_json.h"

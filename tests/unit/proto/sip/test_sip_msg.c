@@ -9,26 +9,20 @@
 #include "base/util/strbuf.h"
 #include "proto/sip/sip_msg.h"
 
-#define START            "OPTIONS sip:bob@example.com SIP/2.0\r\n"
-#define VIA              "Via: SIP/2.0/UDP 192.0.2.1:5070;rport;branch=z9hG4bK1\r\n"
-#define FROM             "From: \"Alice\" <sip:alice@example.com>;tag=a1\r\n"
-#define TO               "To: <sip:bob@example.com>\r\n"
-#define CALL             "Call-ID: c1@192.0.2.1\r\n"
-#define CSEQ             "CSeq: 7 OPTIONS\r\n"
-#define REST             VIA FROM TO CALL CSEQ
-#define END              "\r\n"
-#define PLUS(lines)      START REST lines END
-#define FIRST(line)      line "\r\n" REST END
-#define WITH_VIA(value)  START "Via: " value "\r\n" FROM TO CALL CSEQ END
-#define WITH_FROM(value) START VIA "From: " value "\r\n" TO CALL CSEQ END
-#define WITH_CSEQ(value) START VIA FROM TO CALL "CSeq: " value "\r\n" END
-#define ROW(name, want, text)                                                                  \
-    {                                                                                          \
-        name, want,                                                                            \
-        {                                                                                      \
-            text, sizeof(text) - 1                                                             \
-        }                                                                                      \
-    }
+#define START                 "OPTIONS sip:bob@example.com SIP/2.0\r\n"
+#define VIA                   "Via: SIP/2.0/UDP 192.0.2.1:5070;rport;branch=z9hG4bK1\r\n"
+#define FROM                  "From: \"Alice\" <sip:alice@example.com>;tag=a1\r\n"
+#define TO                    "To: <sip:bob@example.com>\r\n"
+#define CALL                  "Call-ID: c1@192.0.2.1\r\n"
+#define CSEQ                  "CSeq: 7 OPTIONS\r\n"
+#define REST                  VIA FROM TO CALL CSEQ
+#define END                   "\r\n"
+#define PLUS(lines)           START REST lines END
+#define FIRST(line)           line "\r\n" REST END
+#define WITH_VIA(value)       START "Via: " value "\r\n" FROM TO CALL CSEQ END
+#define WITH_FROM(value)      START VIA "From: " value "\r\n" TO CALL CSEQ END
+#define WITH_CSEQ(value)      START VIA FROM TO CALL "CSeq: " value "\r\n" END
+#define ROW(name, want, text) {name, want, {text, sizeof(text) - 1}}
 
 enum { DROPPED = -1 };
 

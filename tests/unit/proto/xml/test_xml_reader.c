@@ -69,10 +69,7 @@ static void feed_cut(struct span in, size_t piece, bool parks, struct strbuf *ou
     xml_reader_free(r);
 }
 
-#define BYTES(literal)                                                                         \
-    {                                                                                          \
-        ("" literal ""), sizeof(literal) - 1                                                   \
-    }
+#define BYTES(literal) {("" literal ""), sizeof(literal) - 1}
 struct reader_case {
     const char *name;
     struct span in;

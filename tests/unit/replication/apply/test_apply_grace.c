@@ -4,13 +4,14 @@
 
 #include <inttypes.h>
 
+#include "base/util/utc_time.h"
 #include "replication/apply/apply_grace.h"
 #include "replication/read/archive_scan.h"
 #include "replication/read/read_archive.h"
 #include "replication/read/read_compliance.h"
 #include "tests/support/store.h"
 
-#define DAY        READ_GRACE_DAY_US
+#define DAY        UTC_TIME_DAY_US
 #define HOUR       (DAY / 24)
 #define KIND(name) STORE__ARCHIVE_POLICY__KIND__##name
 

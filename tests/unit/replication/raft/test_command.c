@@ -117,10 +117,7 @@ static void old_log_still_makes_the_same_state(void **state)
 #define HEAD                                                                                   \
     "\1\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0" \
     "\0\0\0\0"
-#define BYTES(literal)                                                                         \
-    {                                                                                          \
-        literal, sizeof(literal) - 1                                                           \
-    }
+#define BYTES(literal) {literal, sizeof(literal) - 1}
 
 /* 0x32: field 6, setting_set; 0x0a: its name. */
 static const struct parse_case {

@@ -8,7 +8,7 @@
 #define LONGEST                                                                                \
     "a23456789.b23456789.c23456789.d23456789.e23456789.f23456789.g23456789.h23456789."         \
     "i23456789.j23456789.k23456789.l234567"
-_Static_assert(sizeof(LONGEST) - 1 == ROUTING_DOMAIN_MAX, "as long as a domain may be");
+static_assert(sizeof(LONGEST) - 1 == ROUTING_DOMAIN_MAX, "as long as a domain may be");
 
 static const struct realm_case {
     const char *address, *domain;

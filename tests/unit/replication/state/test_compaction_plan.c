@@ -20,18 +20,9 @@ struct plan_case {
     struct plan_file files[FILES_MAX];
 };
 
-#define DATA(keys, level, mib)                                                                 \
-    {                                                                                          \
-        keys, level, mib, 0, false                                                             \
-    }
-#define OLD(keys, level, mib)                                                                  \
-    {                                                                                          \
-        keys, level, mib, 0, true                                                              \
-    }
-#define DELETED(keys, level, deletions)                                                        \
-    {                                                                                          \
-        keys, level, 0, deletions, false                                                       \
-    }
+#define DATA(keys, level, mib)          {keys, level, mib, 0, false}
+#define OLD(keys, level, mib)           {keys, level, mib, 0, true}
+#define DELETED(keys, level, deletions) {keys, level, 0, deletions, false}
 
 static const struct plan_case plan_cases[] = {
     {"no files", NULL, false, {DATA(NULL, 0, 0)}},

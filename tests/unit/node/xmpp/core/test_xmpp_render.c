@@ -7,14 +7,11 @@
 #include "proto/xmpp/im/roster_stanza.h"
 #include "tests/support/xmppworld.h"
 
-#define ALICE    "alice@" IMWORLD_DOMAIN
-#define BOB      "bob@" IMWORLD_DOMAIN
-#define TO_ALICE "from='" BOB "/y' to='" ALICE "/x' id='i'"
-#define TEXT(literal)                                                                          \
-    {                                                                                          \
-        (literal), sizeof(literal) - 1                                                         \
-    } /* a constant span */
-#define ERRORS " xmlns='urn:ietf:params:xml:ns:xmpp-stanzas'/></error>"
+#define ALICE         "alice@" IMWORLD_DOMAIN
+#define BOB           "bob@" IMWORLD_DOMAIN
+#define TO_ALICE      "from='" BOB "/y' to='" ALICE "/x' id='i'"
+#define TEXT(literal) {(literal), sizeof(literal) - 1} /* a constant span */
+#define ERRORS        " xmlns='urn:ietf:params:xml:ns:xmpp-stanzas'/></error>"
 
 static struct imworld world; /* supplies the domain for <delay/> */
 static struct xmpp_metrics metrics;

@@ -9,7 +9,7 @@
 #define ADMIN         "http://jabber.org/protocol/admin#"
 #define F(in)         "<x xmlns='jabber:x:data' type='submit'>" in "</x>"
 #define V(var, value) "<field var='" var "'><value>" value "</value></field>"
-#define TWO           "<field var='accountjids'><value>a@d</value><value>b@d/home</value></field>"
+#define TWO "<field var='accountjids'><value>a@d</value><value>b@d/home</value></field>"
 
 static const struct command_case {
     const char *name, *command, *form;

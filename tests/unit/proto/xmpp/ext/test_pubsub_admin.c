@@ -5,8 +5,8 @@
 #include "base/util/err.h"
 #include "proto/xmpp/ext/pubsub_admin.h"
 
-#define USER(in)         "<pubsub xmlns='http://jabber.org/protocol/pubsub'>" in "</pubsub>"
-#define OWNER(in)        "<pubsub xmlns='http://jabber.org/protocol/pubsub#owner'>" in "</pubsub>"
+#define USER(in)  "<pubsub xmlns='http://jabber.org/protocol/pubsub'>" in "</pubsub>"
+#define OWNER(in) "<pubsub xmlns='http://jabber.org/protocol/pubsub#owner'>" in "</pubsub>"
 #define AFFILIATION(in)  OWNER("<affiliations node='n'><affiliation " in "/></affiliations>")
 #define SUBSCRIPTION(in) OWNER("<subscriptions node='n'><subscription " in "/></subscriptions>")
 

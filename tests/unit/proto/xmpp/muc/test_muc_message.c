@@ -5,9 +5,9 @@
 #include "base/util/err.h"
 #include "proto/xmpp/muc/muc_message.h"
 
-#define FINE              STANZA_ERROR_CONDITIONS
-#define TALK(in)          "<message type='groupchat'>" in "</message>"
-#define USER(in)          "<message><x xmlns='http://jabber.org/protocol/muc#user'>" in "</x></message>"
+#define FINE     STANZA_ERROR_CONDITIONS
+#define TALK(in) "<message type='groupchat'>" in "</message>"
+#define USER(in) "<message><x xmlns='http://jabber.org/protocol/muc#user'>" in "</x></message>"
 #define FIELD(var, value) "<field var='" var "'><value>" value "</value></field>"
 #define VOICE(in)                                                                              \
     "<message><x xmlns='jabber:x:data' type='submit'>" FIELD(                                  \

@@ -54,7 +54,7 @@ struct script {
     "<authenticate " SASL2 " mechanism='PLAIN'><initial-response>AGFsaWNlAHB3"                 \
     "</initial-response><user-agent id='u1'/>" inner "</authenticate>"
 #define RESUME2 "<resume " SM " previd='p1' h='7'/>"
-#define BIND2   "<bind xmlns='urn:xmpp:bind:0'><tag>x</tag><enable " SM " resume='true'/></bind>"
+#define BIND2 "<bind xmlns='urn:xmpp:bind:0'><tag>x</tag><enable " SM " resume='true'/></bind>"
 #define SUCCESS(address)                                                                       \
     "<success " SASL2                                                                          \
     "><additional-data>dj0=</additional-data><authorization-identifier>" address               \
