@@ -1,9 +1,20 @@
 # SPDX-License-Identifier: Apache-2.0
-cmake_minimum_required(VERSION 3.25)
-project(presenced VERSION 0.6.0 LANGUAGES C CXX)
+set(toolchain_advice "Run ./deploy/packages compile, which installs it. Then run \
+`. build/toolchain/bin/activate`, and configure with --fresh.")
+if(CMAKE_VERSION VERSION_LESS 4.4)
+    message(FATAL_ERROR "presenced needs CMake 4.4, and this is ${CMAKE_VERSION}. ${toolchain_advice}")
+endif()
+cmake_minimum_required(VERSION 4.4)
+project(presenced VERSION 0.7.0 LANGUAGES C CXX)
+include(deploy/cmake/tools.cmake)
+include(deploy/cmake/system_runtime.cmake)
 
-set(CMAKE_C_STANDARD 17)
+set(CMAKE_C_STANDARD 23)
 set(CMAKE_C_STANDARD_REQUIRED ON)
+set(CMAKE_CXX_STANDARD 23)
+set(CMAKE_CXX_STANDARD_REQUIRED ON)
+set(CMAKE_CXX_EXTENSIONS OFF)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 add_compile_definitions(_GNU_SOURCE)
 set(our_warnings
@@ -12,9 +23,6 @@ set(our_warnings
     -Werror=incompatible-pointer-types) # the typed methods and rows rely on it
 
 # The release preset sets this option, and the hardening flags that every platform has.
-# Otherwise GCC 12 can take an address that its loop optimizer has computed for a null pointer. It
-# then drops calls of that function, such as wall_room_add_result(), as if they had no effect.
-add_compile_options($<$<C_COMPILER_ID:GNU>:-fno-delete-null-pointer-checks>)
 option(PRESENCED_HARDENING "Stack clash and control flow protection, where supported" OFF)
 if(PRESENCED_HARDENING)
     include(CheckCCompilerFlag)
@@ -66,8 +74,7 @@ add_layer(proto base protos llhttp PkgConfig::EXPAT PkgConfig::NGHTTP2 PkgConfig
 # The product's only C++ file. The programs are still linked by the C compiler, with its flags.
 set(CMAKE_CXX_LINKER_PREFERENCE_PROPAGATES OFF)
 add_library(table_checksum STATIC replication/log/table_checksum.cc)
-set_target_properties(table_checksum PROPERTIES CXX_STANDARD 17 CXX_EXTENSIONS OFF
-                      POSITION_INDEPENDENT_CODE ON)
+set_target_properties(table_checksum PROPERTIES POSITION_INDEPENDENT_CODE ON)
 target_compile_options(table_checksum PRIVATE -Wall -Wextra)
 target_include_directories(table_checksum PRIVATE ${PROJECT_SOURCE_DIR})
 target_link_libraries(table_checksum PRIVATE PkgConfig::ROCKSDB)
@@ -124,8 +131,8 @@ endif()
 
 # format: rewrites the tree. format-check: fails where that would change it.
 # lint: clang-tidy on every file of ours in compile_commands.json.
-find_program(CLANG_FORMAT NAMES clang-format-14 clang-format)
-find_program(RUN_CLANG_TIDY NAMES run-clang-tidy-14 run-clang-tidy)
+find_program(CLANG_FORMAT clang-format-22)
+find_program(RUN_CLANG_TIDY run-clang-tidy-22)
 file(GLOB_RECURSE our_files CONFIGURE_DEPENDS
      base/*.[ch] proto/*.[ch] replication/*.[ch] cluster/*.[ch] admin/*.[ch] node/*.[ch]
      tests/*.[ch])

@@ -8,9 +8,10 @@ ARG BASE=docker.io/library/debian:13-slim
 FROM ${BASE} AS build
 RUN . /etc/os-release; case "$ID $VERSION_ID" in "debian 12" | "debian 13") ;; \
     *) echo "BASE must be Debian 12 or 13, not $PRETTY_NAME" >&2; exit 1 ;; esac
-ENV LANG=C.UTF-8
+ENV LANG=C.UTF-8 PATH=/src/build/toolchain/bin:/usr/sbin:/usr/bin
 WORKDIR /src
-COPY deploy/packages deploy/libraft deploy/
+COPY .python-version pyproject.toml ./
+COPY deploy/packages deploy/toolchain deploy/conda deploy/conda_install.py deploy/libraft deploy/
 RUN deploy/packages compile && apt-get clean && deploy/libraft build/libraft
 # Only what the compiler reads, so that other changes keep the next layer.
 COPY CMakeLists.txt CMakePresets.json ./

@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
 pkg_check_modules(CMOCKA REQUIRED IMPORTED_TARGET cmocka)
-set(PYTHON /usr/bin/python3 -B) # Debian's, which its python3-* packages belong to
 
 # The load generator: its parts as a library, which unit tests and fuzzers link too.
 file(GLOB load_sources CONFIGURE_DEPENDS tests/bench/load/*.c)
@@ -68,7 +67,7 @@ target_compile_definitions(quickdisk PRIVATE BLANKSTATE="${blankstate}")
 target_link_libraries(quickdisk PUBLIC replication)
 target_link_options(quickdisk INTERFACE LINKER:--wrap=rocks_open)
 add_library(quick_options OBJECT tests/support/quick_options.cc)
-set_target_properties(quick_options PROPERTIES CXX_STANDARD 17 POSITION_INDEPENDENT_CODE ON
+set_target_properties(quick_options PROPERTIES POSITION_INDEPENDENT_CODE ON
                       EXPORT_COMPILE_COMMANDS OFF) # the lint's rules are for C
 target_link_libraries(quick_options PRIVATE PkgConfig::ROCKSDB)
 target_link_libraries(quickdisk INTERFACE $<TARGET_OBJECTS:quick_options>)

@@ -30,6 +30,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Any
 
+from embed import Embedder
 from google.protobuf import descriptor_pb2  # type: ignore[import-untyped]
 
 Json = dict[str, Any]
@@ -271,12 +272,7 @@ class Api:
                     "application/problem+json": {"schema": reference("Problem")}}}}}}
 
 
-def c_array(name: str, data: bytes) -> str:
-    rows = ("".join(f"\\{byte:03o}" for byte in data[i:i + 40]) for i in range(0, len(data), 40))
-    return f"static const char {name}[] =\n" + "\n".join(f'"{row}"' for row in rows) + ";\n"
-
-
-def c_source(api: Api) -> str:
+def c_source(api: Api, embed: Embedder) -> str:
     routes = api.routes()
     numbers = {file.name: number for number, file in enumerate(api.files)}
 
@@ -290,25 +286,25 @@ def c_source(api: Api) -> str:
         sys.exit("rpc_api_file.needs has room for 64 files")
     document = json.dumps(api.openapi(routes), separators=(",", ":")).encode()
     return "".join([
-        '#include "proto/rpc/rpc_api.h"\n', c_array("openapi", document),
-        *(c_array(f"file{n}", file.SerializeToString()) for n, file in enumerate(api.files)),
+        '#include "proto/rpc/rpc_api.h"\n',
         "static const struct rpc_api_route routes[] = {\n",
         *(f'{{"{r.verb}", "{r.path}", "/{r.service}/{r.method.name}", {r.is_object:d}, '
           f"{r.is_sliced:d}}},\n" for r in routes),
         "};\nstatic const struct rpc_api_file files[] = {\n",
-        *(f'{{"{file.name}", {{file{n}, sizeof(file{n}) - 1}}, {closure(file)}u}},\n'
-          for n, file in enumerate(api.files)),
+        *(f'{{"{file.name}", {embed.span(file.SerializeToString())}, {closure(file)}u}},\n'
+          for file in api.files),
         "};\nstatic const struct rpc_api_symbol symbols[] = {\n",
         *(f'{{"{name}", {number}}},\n' for name, number in api.symbols.items()),
         f"}};\nconst struct rpc_api rpc_api = {{routes, {len(routes)}, files, {len(api.files)}, "
-        f"symbols, {len(api.symbols)}, {{openapi, sizeof(openapi) - 1}}}};\n"])
+        f"symbols, {len(api.symbols)}, {embed.span(document)}}};\n"])
 
 
 def main() -> None:
     if len(sys.argv) != 3:
         sys.exit(__doc__)
     files = descriptor_pb2.FileDescriptorSet.FromString(pathlib.Path(sys.argv[1]).read_bytes()).file
-    pathlib.Path(sys.argv[2]).write_text(c_source(Api(list(files))))
+    output = pathlib.Path(sys.argv[2])
+    output.write_text(c_source(Api(list(files)), Embedder(output)))
 
 
 if __name__ == "__main__":

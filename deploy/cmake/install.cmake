@@ -28,7 +28,8 @@ install(DIRECTORY deploy/examples deploy/fail2ban DESTINATION share/presenced)
 install(CODE "
     set(folder \"\${CMAKE_INSTALL_PREFIX}/share/doc/presenced\")
     message(STATUS \"Installing: \$ENV{DESTDIR}\${folder}\")
-    execute_process(COMMAND /usr/bin/python3 -B \"${PROJECT_SOURCE_DIR}/deploy/manual/install.py\"
+    execute_process(COMMAND \"${python_program}\" -B
+                            \"${PROJECT_SOURCE_DIR}/deploy/manual/install.py\"
                             \"\$ENV{DESTDIR}\${folder}\"
                     OUTPUT_VARIABLE pages OUTPUT_STRIP_TRAILING_WHITESPACE
                     COMMAND_ERROR_IS_FATAL ANY)

@@ -61,9 +61,10 @@ add_custom_command(
     OUTPUT ${proto_out}/api_tables.c ${proto_out}/api_methods.c ${api_headers}
     COMMAND ${PROTOC} --descriptor_set_out=${proto_out}/api.pb --include_imports
             --include_source_info -I${proto_root} -I/usr/include ${api_files}
-    COMMAND /usr/bin/python3 -B ${api_script} ${proto_out}/api.pb ${proto_out}/api_tables.c
-    COMMAND /usr/bin/python3 -B ${methods_script} ${proto_out}/api.pb ${proto_out}
-    DEPENDS ${api_paths} ${api_script} ${methods_script} WORKING_DIRECTORY ${proto_root} VERBATIM)
+    COMMAND ${PYTHON} ${api_script} ${proto_out}/api.pb ${proto_out}/api_tables.c
+    COMMAND ${PYTHON} ${methods_script} ${proto_out}/api.pb ${proto_out}
+    DEPENDS ${api_paths} ${api_script} ${methods_script} deploy/cmake/embed.py
+    WORKING_DIRECTORY ${proto_root} VERBATIM)
 
 add_library(protos STATIC ${proto_sources} ${proto_out}/api_tables.c)
 target_include_directories(protos PRIVATE ${PROJECT_SOURCE_DIR})

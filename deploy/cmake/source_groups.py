@@ -15,7 +15,7 @@ import sys
 Group = tuple[list[pathlib.Path], set[str]]  # its files, and the names that they define
 DEFINITIONS = (
     r"^static [^=(;{]*?(\w+)\s*[(\[=;,]",
-    r"^(?:static )?(?:const )?(?:struct|union|enum) (\w+) \{",
+    r"^(?:static )?(?:const )?(?:struct|union|enum) (\w+)(?: : \w+)? \{",
     r"^#define (\w+)",
     r"^(?:typedef .*|\}) \*?(\w+)(?:\[\w*\])*(?: =|[;,])",
     r"^static [^=(;{]*\(\*(\w+)",

@@ -18,7 +18,7 @@ list(JOIN separate_modules "|" separate_pattern)
 foreach(target proto replication cluster services admin node presencectl)
     get_target_property(sources ${target} SOURCES)
     list(FILTER sources EXCLUDE REGEX "/(${separate_pattern})\\.c$")
-    execute_process(COMMAND /usr/bin/python3 -B deploy/cmake/source_groups.py ${sources}
+    execute_process(COMMAND ${PYTHON} deploy/cmake/source_groups.py ${sources}
                     WORKING_DIRECTORY ${PROJECT_SOURCE_DIR} OUTPUT_VARIABLE groups
                     COMMAND_ERROR_IS_FATAL ANY)
     foreach(source group IN ZIP_LISTS sources groups)

@@ -8,7 +8,7 @@ if(CMAKE_SCRIPT_MODE_FILE)
 #include "base/sys/build_version.h"
 
 const char build_version[] = "@version@";
-_Static_assert(sizeof(build_version) <= BUILD_VERSION_SIZE, "the version is too long");
+static_assert(sizeof(build_version) <= BUILD_VERSION_SIZE, "the version is too long");
 ]])
     return()
 endif()

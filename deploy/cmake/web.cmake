@@ -7,16 +7,15 @@ set(PRESENCED_NPM_DIR ${build_root}/npm CACHE PATH "Where their libraries are ke
 set(web_script ${PROJECT_SOURCE_DIR}/deploy/cmake/web_bundle.py)
 set(web_output ${PROJECT_BINARY_DIR}/web_files.c)
 if(PRESENCED_CONSOLE)
-    find_program(NPM npm)
-    if(NOT NPM)
-        message(FATAL_ERROR "The web console and the web client need npm: run "
-                            "./deploy/packages build, or configure with -DPRESENCED_CONSOLE=OFF")
-    endif()
+    execute_process(COMMAND node --version OUTPUT_VARIABLE node_version)
+    string(REGEX MATCH "[0-9.]+" node_version "${node_version}")
+    require_tool(Node.js 26 "${node_version}"
+                 " With -DPRESENCED_CONSOLE=OFF, the build has no web pages and needs no Node.js.")
     file(GLOB_RECURSE web_sources CONFIGURE_DEPENDS admin/console/web/* node/xmpp/web/chat/*)
     list(FILTER web_sources EXCLUDE REGEX "/node_modules/|/core/messages\\.ts$")
     set(web_libraries ${PRESENCED_NPM_DIR})
 endif()
-add_custom_command(OUTPUT ${web_output} DEPENDS ${web_script} ${web_sources} VERBATIM
-                   COMMAND /usr/bin/python3 -B ${web_script} ${web_output} ${web_libraries})
+add_custom_command(OUTPUT ${web_output} DEPENDS ${web_script} deploy/cmake/embed.py ${web_sources}
+                   VERBATIM COMMAND ${PYTHON} ${web_script} ${web_output} ${web_libraries})
 add_library(web_files STATIC ${web_output})
 target_include_directories(web_files PRIVATE ${PROJECT_SOURCE_DIR})

@@ -20,6 +20,8 @@ import subprocess
 import sys
 import tempfile
 
+from embed import Embedder
+
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 CONSOLE = ROOT / "admin/console/web"  # has the npm package of both
 CHAT = ROOT / "node/xmpp/web/chat"
@@ -33,7 +35,6 @@ TYPES = {
     ".txt": "text/plain; charset=utf-8",
 }
 EMOJI_VERSION_MAX = 13  # newer ones are missing from the fonts of many systems
-C_BYTES = [chr(b) if 32 <= b < 127 and chr(b) not in '"\\?' else f"\\{b:03o}" for b in range(256)]
 
 
 def install(folder: pathlib.Path, *options: str) -> pathlib.Path:
@@ -51,6 +52,7 @@ def install(folder: pathlib.Path, *options: str) -> pathlib.Path:
                 "npm",
                 "ci",
                 "--ignore-scripts",
+                "--engine-strict",
                 "--no-audit",
                 "--no-fund",
                 "--no-update-notifier",
@@ -134,16 +136,11 @@ def chat_files(modules: pathlib.Path) -> dict[str, bytes]:
     return {f"chat/{name}": data for name, data in files.items()}
 
 
-def c_span(data: bytes) -> str:
-    lines = ("".join(C_BYTES[byte] for byte in data[i : i + 80]) for i in range(0, len(data), 80))
-    return "{\n" + "\n".join(f'"{line}"' for line in lines) + f", {len(data)}}}"
-
-
-def c_table(symbol: str, files: dict[str, bytes]) -> str:
+def c_table(embed: Embedder, symbol: str, files: dict[str, bytes]) -> str:
     rows = "".join(
         f'{{"/{name.removesuffix("index.html")}", "{TYPES[pathlib.Path(name).suffix]}", '
         f'"W/\\"{hashlib.sha256(data).hexdigest()[:32]}\\"", '
-        f"{c_span(data)}, {c_span(gzip.compress(data, mtime=0))}}},\n"
+        f"{embed.span(data)}, {embed.span(gzip.compress(data, mtime=0))}}},\n"
         for name, data in files.items()
     )
     return f"const struct static_file {symbol}[] = {{\n{rows}{{0}}}};\n"
@@ -153,10 +150,12 @@ def main() -> None:
     if len(sys.argv) not in (2, 3):
         sys.exit(__doc__)
     modules = install(pathlib.Path(sys.argv[2]).resolve(), "--omit=dev") if sys.argv[2:] else None
-    pathlib.Path(sys.argv[1]).write_text(
+    output = pathlib.Path(sys.argv[1])
+    embed = Embedder(output)
+    output.write_text(
         '#include "proto/http/static_file.h"\n'
-        + c_table("console_assets_files", console_files(modules) if modules else {})
-        + c_table("chat_page_files", chat_files(modules) if modules else {})
+        + c_table(embed, "console_assets_files", console_files(modules) if modules else {})
+        + c_table(embed, "chat_page_files", chat_files(modules) if modules else {})
         + f'const char chat_page_build[] = "{chat_build()}";\n'
     )
 

@@ -16,7 +16,7 @@ from company import DOMAIN, INSTALL, Company, token_in
 from company_machine import LIMIT_S
 from manual import adapted, blocks, commands
 from provisioning import ctl_json
-from released import PREVIOUS, released_build
+from released import LOWER_LEVEL, released_build
 
 FAILOVER, PAIR, BACKUP = "deploy/failover.md#", "operate/pair.md#", "operate/backup.md#"
 TARGET = "/var/backups/presenced"
@@ -54,13 +54,13 @@ class Pair(Company):
 
 
 class Trial(Pair):
-    """im1 has run the previous release, and defers the upgrade. im2 has only its certificate."""
+    """im1 has run a release of a lower level, and defers the upgrade. im2 has only its certificate."""
 
     def install(self):
         for name in self.central:
             self.certify(name)
         im1 = self["im1"]
-        im1.program = [shutil.copy(released_build(PREVIOUS) / "presenced", im1.folder)]
+        im1.program = [shutil.copy(released_build(LOWER_LEVEL) / "presenced", im1.folder)]
         self.follow(commands(BACKUP + "Restore a backup")[:1], "im1")  # an empty node
         im1.ctl("cluster", "init", "--domain", DOMAIN)
         im1.program = ["presenced"]

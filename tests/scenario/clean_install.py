@@ -521,6 +521,7 @@ def install_clone(root):
     said = root.run("""git clone file:///srv/presenced.git /root/presenced
         cd /root/presenced
         ./deploy/packages build
+        . build/toolchain/bin/activate
         cmake --preset release
         cmake --build --preset release
         cmake --install build/release
@@ -569,7 +570,8 @@ def demo_and_first_level_on_debian_13():
         serve_repository(root)
         root.run("git clone file:///srv/presenced.git /build/presenced")
         # The demo's addresses are fixed, so it gets a network of its own once it is built.
-        root.run("cd /build/presenced; ./deploy/packages build; cmake --preset release\n"
+        root.run("cd /build/presenced; ./deploy/packages build; . build/toolchain/bin/activate\n"
+                 "cmake --preset release\n"
                  "cmake --build --preset release --target presenced presencectl")
         said = root.run("""cd /build/presenced; unshare --net sh -ec 'ip link set lo up
             ./deploy/demo; ./deploy/demo login erin; ./deploy/demo down'""")

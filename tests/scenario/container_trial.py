@@ -7,6 +7,7 @@ Each case compiles the programs.
 
 import contextlib
 import io
+import os
 import pathlib
 import re
 import socket
@@ -23,7 +24,7 @@ import jabber
 import web_client as chat
 from browser import Browser
 from cases import case, expect, wait_for
-from debian_root import COMMAND_LIMIT_S, host
+from debian_root import CA_VARIABLES, COMMAND_LIMIT_S, MIRRORS, host
 from manual import commands
 from podman import LIMIT_S, Container, Docker, Engine, Podman
 from server import ROOT
@@ -33,7 +34,7 @@ CAS = "/etc/ssl/certs/ca-certificates.crt"
 
 
 def import_base(engine: Engine, name: str, files: dict[str, bytes]) -> None:
-    """Debian 13 with some other files, and with this machine's npm registry."""
+    """Debian 13 with some other files, and with this machine's package registries."""
     path = engine.folder / "base.tar"
     with tarfile.open(built_package.base("trixie")) as base, tarfile.open(path, "w") as archive:
         for member in base:
@@ -44,7 +45,9 @@ def import_base(engine: Engine, name: str, files: dict[str, bytes]) -> None:
             member.size = len(content)
             archive.addfile(member, io.BytesIO(content))
     registry = host("npm", "config", "get", "registry").strip()
-    variables = ("NODE_EXTRA_CA_CERTS=/npm.crt", f"npm_config_registry={registry}")
+    variables = [f"npm_config_registry={registry}"]
+    variables += [f"{name}=/host.crt" for name in CA_VARIABLES]
+    variables += [f"{name}={os.environ[name]}" for name in MIRRORS if name in os.environ]
     engine("import", *(f"--change=ENV {one}" for one in variables), path, name)
 
 
@@ -52,7 +55,7 @@ class Trial:
     def __init__(self, engine: Engine) -> None:
         self.engine, self.clone, self.log = engine, engine.folder / "clone", engine.folder / "up"
         host("git", "clone", ROOT, self.clone)
-        import_base(engine, "localhost/debian", {"npm.crt": pathlib.Path(CAS).read_bytes()})
+        import_base(engine, "localhost/debian", {"host.crt": pathlib.Path(CAS).read_bytes()})
         engine.environment["PRESENCED_BASE"] = "localhost/debian"
 
     def shell(self, command: str, **options: object) -> subprocess.CompletedProcess[str]:

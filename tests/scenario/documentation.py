@@ -20,7 +20,7 @@ from server import ROOT
 
 INDEX = ROOT / "docs/README.md"
 INSTALLED = "/usr/share/doc/presenced/"
-RELEASES = ("a33fadf", "346ed9f4", "ec5906a7", "d7c63ba8", "7d95d61c")
+RELEASES = ("a33fadf", "346ed9f4", "ec5906a7", "d7c63ba8", "7d95d61c", "72c8060c")
 FIRST_HITS = {
     "MAM": "operate/archive", "message retention": "operate/archive", "GDPR": "operate/archive",
     "MUC": "operate/rooms", "CUCM": "start/concepts", "Active Directory": "deploy/ldap",

@@ -20,8 +20,8 @@ from identity_provider import Login, OidcProvider, SamlProvider, encrypt_rsa_1_5
 from jobs import document, ended
 from peers import peer, wait_state
 from provisioning import findings
-from released import (PREVIOUS, RELEASE_0_1_0, RELEASE_0_2_0, RELEASE_0_3_0, RELEASE_0_4_0,
-                      released_build)
+from released import (LOWER_LEVEL, PREVIOUS, RELEASE_0_1_0, RELEASE_0_2_0, RELEASE_0_3_0,
+                      RELEASE_0_4_0, RELEASE_0_5_0, RELEASES, released_build)
 from server import DOMAIN, PASSWORD, Cluster, Server, free_address
 from upgrade_data import UpgradeData
 from upgrade_site import UpgradeSite, admin_call
@@ -209,6 +209,13 @@ def check_no_downgrade(cluster, node, old, new, new_backup, why):
     cluster.wait_well()
 
 
+def check_downgrade(cluster, node, old, new_backup):
+    """A release of the same command level reads what this tree has written."""
+    restart(cluster, node, old)
+    says(node.ctl("cluster", "verify", *new_backup, may_fail=True), OK)
+    says(node.ctl("user", "show", "alice"), OK, "Engineer")
+
+
 @case
 def shared_names_are_reported_and_can_be_repaired():
     with contextlib.closing(Server()) as node:
@@ -339,7 +346,10 @@ def upgrade_deployment(release):
             site.check_every_kind_has_a_sample()
         check_rename(n1)
         new_backup = change_and_restore(cluster, old_backup)
-        check_no_downgrade(cluster, n3, old, new, new_backup, "newer version")
+        if RELEASES.index(release) <= RELEASES.index(LOWER_LEVEL):
+            check_no_downgrade(cluster, n3, old, new, new_backup, "newer version")
+        else:
+            check_downgrade(cluster, n3, old, new_backup)
 
 
 @case
@@ -356,6 +366,11 @@ def a_removed_node_of_release_0_4_0_is_reported():
 @case
 def from_the_previous_release():
     upgrade_deployment(PREVIOUS)
+
+
+@case
+def from_release_0_5_0():
+    upgrade_deployment(RELEASE_0_5_0)
 
 
 @case

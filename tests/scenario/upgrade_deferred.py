@@ -13,7 +13,7 @@ from clusterwork import REFUSED, USAGE, says
 from jobs import document
 from people import bare
 from provisioning import findings
-from released import PREVIOUS, RELEASE_0_4_0, RELEASE_0_5_0, released_build
+from released import LOWER_LEVEL, RELEASE_0_4_0, RELEASE_0_5_0, released_build
 from server import Cluster
 from wire import signed_in
 
@@ -40,7 +40,7 @@ def try_go_back_and_finish(count):
 
     with contextlib.closing(Cluster(0)) as cluster:
         nodes = [cluster.fresh() for _ in range(count)]
-        first, new, old = nodes[0], nodes[0].build, released_build(PREVIOUS)
+        first, new, old = nodes[0], nodes[0].build, released_build(LOWER_LEVEL)
         for node in nodes:
             node.build = old
         first.start().add_users("alice", "bob")
@@ -120,7 +120,7 @@ def begin_trial(cluster, release):
 @case
 def removing_the_last_deferring_node_warns():
     with contextlib.closing(Cluster(0)) as cluster:
-        first = begin_trial(cluster, PREVIOUS)
+        first = begin_trial(cluster, RELEASE_0_5_0)
         (first.folder / "users.csv").write_text("USER ID\nann")
         job = document(first, "bulk", "insert", first.folder / "users.csv")
         says(first.ctl("job", "undo", job["name"], "--yes", may_fail=True), REFUSED, "upgrade")

@@ -20,7 +20,7 @@ from manual import adapted, commands
 from peers import RelayedServer, peer, subscribe, wait_drained
 from people import chat, condition, roster, state
 from provisioning import ctl_json, findings, uds_url, web_session
-from released import PREVIOUS, released_build
+from released import RELEASE_0_5_0, released_build
 from scim_client import Scim, members
 from server import DOMAIN, Cluster
 from temporary_watcher import Watcher
@@ -424,8 +424,8 @@ def peers_enforce_a_wall_and_keep_a_moved_user_behind_it():
 
 
 @case
-def check_names_a_peer_of_the_previous_release():
-    programs, old = released_build(PREVIOUS), RelayedServer(name="old", has_old_defaults=True)
+def check_names_a_peer_of_release_0_5_0():
+    programs, old = released_build(RELEASE_0_5_0), RelayedServer(name="old", has_old_defaults=True)
     old.build = programs
     with contextlib.closing(old), contextlib.closing(RelayedServer(name="new", pki=old.pki)) as new:
         peer(new.start(), old.start())

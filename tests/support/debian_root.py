@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """A clean Debian system in /var/tmp, booted with systemd-nspawn. It shares the host's network, and
-uses the host's Debian mirror, npm registry and certificate authorities.
+uses the host's Debian mirror, package registries and certificate authorities.
 
 If CCACHE_DIR is set, builds in the system use that cache. PRESENCED_KEEP=1 keeps its files.
 """
@@ -18,6 +18,8 @@ COMMAND_LIMIT_S = 3000
 BOOT_LIMIT_S = 180
 CLEANUP_LIMIT_S = 60
 HOST_CAS = "/run/host-certificates.crt"
+CA_VARIABLES = ("NODE_EXTRA_CA_CERTS", "PIP_CERT", "SSL_CERT_FILE")
+MIRRORS = ("PIP_INDEX_URL", "PRESENCED_CONDA_FORGE")
 # The system sees one new control group as the whole tree, whatever the host's layout is.
 ENTER_GROUP = """echo $$ >"$0/cgroup.procs" &&
     exec unshare --cgroup --pid --fork --mount-proc sh -ec '
@@ -90,8 +92,10 @@ class DebianRoot:
         self.group = Path(groups[0], own, self.folder.name)
         self.process = self.nspawn = self.init = None
         self.environment = {"PATH": "/usr/sbin:/usr/bin", "HOME": "/root", "LANG": "C.UTF-8",
-                            "DEBIAN_FRONTEND": "noninteractive", "NODE_EXTRA_CA_CERTS": HOST_CAS,
+                            "DEBIAN_FRONTEND": "noninteractive",
+                            **dict.fromkeys(CA_VARIABLES, HOST_CAS),
                             "npm_config_registry": host("npm", "config", "get", "registry").strip()}
+        self.environment |= {name: os.environ[name] for name in MIRRORS if name in os.environ}
 
     def __enter__(self):
         try:

@@ -71,7 +71,7 @@ def units_of(build):
 
 def tidy(build, path, flags, *options):
     """The findings; empty if there are none."""
-    command = ["clang-tidy", "-quiet", f"-checks={CHECKS}", *options, path, "--", *flags]
+    command = ["clang-tidy-22", "-quiet", f"-checks={CHECKS}", *options, path, "--", *flags]
     done = subprocess.run(command, cwd=build, capture_output=True, text=True, check=False)
     return f"{path}:\n{done.stdout}{done.stderr}" if done.returncode else ""
 

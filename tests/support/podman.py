@@ -51,7 +51,7 @@ class Engine:
 
     @contextlib.contextmanager
     def online(self) -> Iterator[None]:
-        """Meanwhile a build reaches the Debian mirror and the npm registry."""
+        """Meanwhile a build reaches the Debian mirror and the package registries."""
         with subprocess.Popen(
                 ["slirp4netns", "--configure", "--mtu=65520", "--disable-host-loopback",
                  "--netns-type=path", f"/run/netns/{self.network.clients}", "tap0"],

@@ -23,9 +23,14 @@ RELEASE_0_2_0 = "346ed9f4"  # its programs report 0.1.0
 RELEASE_0_3_0 = "ec5906a7"
 RELEASE_0_4_0 = "d7c63ba8"
 RELEASE_0_5_0 = "7d95d61c"
-RELEASES = (RELEASE_0_1_0, RELEASE_0_2_0, RELEASE_0_3_0, RELEASE_0_4_0, RELEASE_0_5_0)
+RELEASE_0_6_0 = "72c8060c"
+RELEASES = (RELEASE_0_1_0, RELEASE_0_2_0, RELEASE_0_3_0, RELEASE_0_4_0, RELEASE_0_5_0,
+            RELEASE_0_6_0)
 # The baseline of the upgrade test and the benchmarks.
 PREVIOUS = RELEASES[-1]
+# The last release with a lower command level than this tree's. Only from there can an upgrade be
+# deferred, and a later release still opens this tree's data.
+LOWER_LEVEL = RELEASE_0_5_0
 LAYERS = ("base", "proto", "replication", "cluster", "admin", "node")
 LIBRAFT = ROOT / "build/libraft"
 UNITY_BUILD = """function(compile_by_folder)
@@ -34,6 +39,8 @@ UNITY_BUILD = """function(compile_by_folder)
 endfunction()
 cmake_language(DEFER CALL compile_by_folder)
 """
+# As in deploy/debian/rules.
+DEBIAN_LIBRARIES = "override_dh_shlibdeps:\n\tdh_shlibdeps -l/usr/lib/$(DEB_HOST_MULTIARCH)\n"
 
 
 def quick_options(folder: Path) -> list[str]:
@@ -101,7 +108,8 @@ def released_package(commit: str = PREVIOUS) -> Path:
             shutil.rmtree(work.parent, ignore_errors=True)
             debian = shutil.copytree(folder / "deploy/debian", work / "debian")
             for name, old, new in (("control", r"libraft0 \(.*\),\s*", ""),
-                                   ("rules", "/build/release", "/bin")):
+                                   ("rules", "/build/release", "/bin"),
+                                   ("rules", r"\Z", DEBIAN_LIBRARIES)):
                 (debian / name).write_text(re.sub(old, new, (debian / name).read_text()))
             maintainer = re.search("Maintainer: (.*)", (debian / "control").read_text())[1]
             (debian / "changelog").write_text(

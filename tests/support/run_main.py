@@ -31,17 +31,12 @@ from run_report import (
 from run_slices import FIXED, Job
 
 REPORT, FIRST_REPORT = LOGS / "junit.xml", LOGS / "first_level.xml"
-SWITCHES = ("help", "list", "slices", "refresh-times", "fast", "ci", "all", "release")
+SWITCHES = ("list", "slices", "refresh-times", "fast", "ci", "all", "release")
 
 
 def refuse(why: str) -> NoReturn:
     print(f"tests/run: {why}", file=sys.stderr)
     sys.exit(2)
-
-
-def print_help() -> None:
-    text = (ROOT / "tests/run").read_text().split("set -euo")[0].split("Apache-2.0\n")[1]
-    print(re.sub(r"(?m)^# ?", "", text), end="")
 
 
 def print_list() -> None:
@@ -81,7 +76,7 @@ def chosen_slice(text: str) -> int:
 def parse() -> argparse.Namespace:
     parser = argparse.ArgumentParser("tests/run", add_help=False, allow_abbrev=False)
     for name in SWITCHES:
-        parser.add_argument(f"--{name}", *["-h"] * (name == "help"), action="store_true")
+        parser.add_argument(f"--{name}", action="store_true")
     parser.add_argument("--continue", dest="continues", action="store_true")
     parser.add_argument("--slice", type=chosen_slice)
     parser.add_argument("words", nargs="*")
@@ -185,9 +180,7 @@ def interrupt(*_: object) -> NoReturn:
 
 def main() -> int:
     options = parse()
-    if options.help:
-        print_help()
-    elif options.list:
+    if options.list:
         print_list()
     elif options.slices:
         run_times.print_slices(run_slices.read())

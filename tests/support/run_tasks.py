@@ -83,7 +83,7 @@ def analyze(shares: Iterable[int] = range(1, ANALYZER_SHARES + 1)) -> Iterator[R
         compiled = json.loads((ROOT / "build/dev/compile_commands.json").read_text())
         paths = sorted({Path(entry["file"]).relative_to(ROOT) for entry in compiled
                         if any(Path(entry["file"]).is_relative_to(ROOT / top) for top in LINTED)})
-        return ["run-clang-tidy", "-quiet", "-p", "build/dev", "-j", str(CORES),
+        return ["run-clang-tidy-22", "-quiet", "-p", "build/dev", "-j", str(CORES),
                 *(re.escape(str(ROOT / path)) + "$" for path in paths
                   if zlib.crc32(bytes(path)) % ANALYZER_SHARES + 1 == share)]
 

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """SeaweedFS as an S3 server on loopback, and a relay in front of it that injects faults.
 
-Debian has no package of it, so micromamba installs it from conda-forge into build/tests.
+Debian has no package of it, so it comes from conda-forge.
 """
 
 import base64

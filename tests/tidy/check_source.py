@@ -346,7 +346,7 @@ def check_format():
     """clang-format would change nothing."""
     sources = [str(p) for p in files(".c", ".h")]
     if sources:
-        done = subprocess.run(["clang-format", "--dry-run", "-Werror", *sources], text=True,
+        done = subprocess.run(["clang-format-22", "--dry-run", "-Werror", *sources], text=True,
                               capture_output=True, check=False)
         yield from [l for l in done.stderr.splitlines() if ": error:" in l]
 
