@@ -74,7 +74,7 @@ def on_config(config: Any) -> None:
 
 def on_files(files: Files, config: Any) -> Files:
     kept = [file for file in files
-            if (path := Path(file.abs_src_path)) in PLACES or DOCS not in path.parents]
+            if (path := Path(file.abs_src_path or "")) in PLACES or DOCS not in path.parents]
     return Files(kept + [File(page.name, str(ROOT), config["site_dir"], False)
                          for page in TOP_PAGES])
 

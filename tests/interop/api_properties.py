@@ -551,7 +551,6 @@ def a_room_comes_in_pages():
 
 if __name__ == "__main__":
     if not os.environ.get("PRESENCED_ISOLATED") and "--list" not in sys.argv:
-        api_clients.install()
         is_omitted = "openapi" in os.environ.get("PRESENCED_OMIT", "")
         if not is_omitted or any(word == "--long" or "openapi" in word for word in sys.argv[1:]):
             api_clients.install_openapi_generator()

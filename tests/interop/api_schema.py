@@ -1,7 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Schemathesis against /openapi.json, and grpcurl by reflection. Schemathesis comes from PyPI, and
-grpcurl from conda-forge.
+"""Schemathesis against /openapi.json, and grpcurl by reflection. grpcurl comes from conda-forge.
 
 The node runs in a network namespace with loopback only, because generated requests make it
 connect to random addresses."""
@@ -17,9 +16,8 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 import conda
 from cases import case, expect
-from server import ROOT, Server
+from server import Server
 
-VENV = ROOT / "build/tests/schemathesis-4.32.5"
 GRPCURL = ("grpcurl", "1.9.3", "bin/grpcurl")
 
 
@@ -31,7 +29,7 @@ def schemathesis_finds_no_server_error():
         token = node.ctl("apitoken", "add", "schemathesis", "--role", "admin").stdout.split()[-1]
         done = subprocess.run(
             [
-                VENV / "bin/st",
+                pathlib.Path(sys.executable).with_name("st"),
                 "run",
                 f"https://{node.address}:9443/openapi.json",
                 "--no-color",
@@ -111,11 +109,6 @@ def grpcurl_lists_and_calls():
 def install_and_isolate():
     if os.environ.get("PRESENCED_ISOLATED") or "--list" in sys.argv:
         return
-    if not (VENV / "bin/st").exists():
-        subprocess.run([sys.executable, "-m", "venv", VENV], check=True)
-        subprocess.run(
-            [VENV / "bin/pip", "install", "--quiet", VENV.name.replace("-", "==")], check=True
-        )
     with contextlib.suppress(cases.Unsupported):  # its case reports that
         conda.program(*GRPCURL)
     user = [] if os.geteuid() == 0 else ["--map-root-user"]

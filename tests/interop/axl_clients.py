@@ -92,7 +92,7 @@ def holds(got, wanted):
     if isinstance(wanted, dict):
         return all(holds(got[key], value) for key, value in wanted.items())
     if isinstance(wanted, list):
-        return len(got) == len(wanted) and all(map(holds, got, wanted))
+        return len(got) == len(wanted) and all(map(holds, got, wanted, strict=True))
     return str(got["_value_1"] if isinstance(got, dict) else got).lower() == str(wanted).lower()
 
 

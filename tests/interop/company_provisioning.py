@@ -7,7 +7,6 @@ import re
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-import api_clients
 import cases
 from cases import case, expect
 from company import Company
@@ -19,10 +18,8 @@ PAGE = "integrate/provisioning.md#"
 
 @case
 def a_generated_client_provisions_a_user():
-    api_clients.install()
     with Company() as company:
         you, im1 = company["you"], company["im1"]
-        you.environment["PATH"] = f"{api_clients.VENV}/bin:{you.environment['PATH']}"
         token = max(company.follow(commands(PAGE + "Create a token")).split(), key=len)
         company.follow(commands(PAGE + "Generate the client"), "you")
         program = re.search(r"(?s)```python\n(.*?)```", section(PAGE + "Write the program"))[1]

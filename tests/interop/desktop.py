@@ -3,7 +3,6 @@
 """Gajim and Dino, which people chat with, on a screen that nobody sees: they find the server by DNS,
 and talk to each other. PRESENCED_PICTURES=FOLDER
 keeps what was on the screen."""
-import asyncio
 import json
 import os
 import pathlib
@@ -168,5 +167,4 @@ def close():
 
 
 if __name__ == "__main__":
-    asyncio.set_event_loop(asyncio.new_event_loop())
     sys.exit(cases.main(close))

@@ -178,7 +178,7 @@ def reflected(version="v1"):
         ).file[0]
     )
     request, response = (
-        message_factory.MessageFactory(own).GetPrototype(
+        message_factory.GetMessageClass(
             own.FindMessageTypeByName(f"grpc.reflection.v1.ServerReflection{name}")
         )
         for name in ("Request", "Response")
@@ -318,7 +318,7 @@ def protobuf_reads_every_answer():
         kind = pool.FindMethodByName(name).output_type
         if "next_page_token" not in kind.fields_by_name:
             answer.pop("nextPageToken", None)
-        json_format.ParseDict(answer, message_factory.MessageFactory(pool).GetPrototype(kind)())
+        json_format.ParseDict(answer, message_factory.GetMessageClass(kind)())
         count += 1
     expect(count > 20, "only", count, "lists were read")
 

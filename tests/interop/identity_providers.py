@@ -156,7 +156,7 @@ def oidc_provider_with_a_secret_and_without():
                {"client_id": "public", "token_endpoint_auth_method": "none", "redirect_uris": uris,
                 "id_token_signed_response_alg": "RS256"}]
     process = spawn("node", pathlib.Path(__file__).with_name("oidc_provider.mjs"),
-                    library("oidc-provider", "oidc-provider@8.8.1"), issuer, pki / "op",
+                    library("oidc-provider", "oidc-provider@9.17.0"), issuer, pki / "op",
                     json.dumps(clients), stdout=subprocess.PIPE, stderr=subprocess.DEVNULL,
                     text=True)
     expect("listening\n" in process.stdout, "oidc-provider did not start")

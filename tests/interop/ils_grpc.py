@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""python3-grpcio as a caller of a hub's ILS port, written from ils.proto and
+"""grpcio as a caller of a hub's ILS port, written from ils.proto and
 docs/deploy/ils.md."""
 
 import contextlib
@@ -14,14 +14,14 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 import grpc
 from cases import case, expect
-from google.protobuf import descriptor_pb2, descriptor_pool, message_factory
+from google.protobuf import descriptor_pb2, descriptor_pool
+from google.protobuf.message_factory import GetMessageClass
 from ils_site import add_user, clusters, join, name_cluster
 from provisioning import Telephony
 from server import ROOT, make_certificate
 
 CODE = grpc.StatusCode
 POOL = descriptor_pool.DescriptorPool()
-FACTORY = message_factory.MessageFactory(POOL)
 METHODS = {
     "Hello": ("IlsHello", "IlsHello"),
     "Watch": ("IlsWatchRequest", "IlsSnapshot"),
@@ -57,7 +57,7 @@ def connect(has_certificate=True):
 def call(channel, method, **fields):
     """The answer, or the status code."""
     request, answer = (
-        FACTORY.GetPrototype(POOL.FindMessageTypeByName(f"presenced.peering.v1.{name}"))
+        GetMessageClass(POOL.FindMessageTypeByName(f"presenced.peering.v1.{name}"))
         for name in METHODS[method]
     )
     send = channel.unary_unary(f"/presenced.peering.v1.IlsService/{method}")

@@ -8,25 +8,21 @@ import uuid
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
-from cases import Skip, case, expect
+from cases import case, expect
 from proxy import Proxy
 from server import DOMAIN, Server, old_default
 from wire import can_sign_in
 
-try:
-    from glibperson import JID, Person, turn_until
-    from nbxmpp.const import AdHocAction
-    from nbxmpp.modules.dataforms import extend_form
-    from nbxmpp.modules.user_avatar import Avatar
-except (ImportError, ValueError) as fault:
-    Person = fault
+from glibperson import JID, Person, turn_until
+from nbxmpp.const import AdHocAction
+from nbxmpp.modules.dataforms import extend_form
+from nbxmpp.modules.user_avatar import Avatar
+
 the_server = None
 
 
 def server():
     global the_server
-    if isinstance(Person, Exception):
-        raise Skip(f"install python3-nbxmpp: {Person}")
     if the_server is None:
         the_server = Server().start()
         the_server.add_users("alice", "bob", "carol", "dave")

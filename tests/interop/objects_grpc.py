@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""python3-grpcio against the generic methods of configuration objects (object.proto)."""
+"""grpcio against the generic methods of configuration objects (object.proto)."""
 import pathlib
 import subprocess
 import sys
@@ -11,12 +11,12 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 import grpc
 from cases import case, expect
-from google.protobuf import descriptor_pb2, descriptor_pool, message_factory
+from google.protobuf import descriptor_pb2, descriptor_pool
+from google.protobuf.message_factory import GetMessageClass
 from server import ROOT, Server, make_certificate
 
 CODE = grpc.StatusCode
 POOL = descriptor_pool.DescriptorPool()
-FACTORY = message_factory.MessageFactory(POOL)
 servers, services, channels = [], [], {}
 
 
@@ -49,13 +49,13 @@ def call(service, method, role="admin", **fields):
     """The reply, or the status code."""
     line = channel(role)
     described = POOL.FindServiceByName(f"presenced.admin.v1.{service}").FindMethodByName(method)
-    request = FACTORY.GetPrototype(described.input_type)(**fields)
+    request = GetMessageClass(described.input_type)(**fields)
     try:
         reply = line.unary_unary(f"/presenced.admin.v1.{service}/{method}")(
             request.SerializeToString(), timeout=60)
     except grpc.RpcError as error:
         return error.code()
-    return FACTORY.GetPrototype(described.output_type).FromString(reply)
+    return GetMessageClass(described.output_type).FromString(reply)
 
 
 def user(method, **fields):

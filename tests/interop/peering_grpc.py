@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""python3-grpcio as a peer cluster, written from peering.proto and docs/deploy/peering.md
+"""grpcio as a peer cluster, written from peering.proto and docs/deploy/peering.md
 alone."""
 
 import functools

@@ -17,13 +17,10 @@ from scim_client import Scim
 from server import Server
 from stock_client import python_driver
 
-TESTER = "scim2-tester==0.6.5"
-LIBRARIES = ("scim2-client==0.14.1", "scim2-models==0.12.4", "httpx2==2.18.4")
-
 
 @case
 def every_check_of_scim2_tester_passes():
-    driver = python_driver("scim_tester.py", TESTER, *LIBRARIES)
+    driver = python_driver("scim_tester.py")
     with contextlib.closing(Server()) as node:
         node.start()
         for name, options in (("plain", ()), ("passwords", ("--accept-passwords",))):

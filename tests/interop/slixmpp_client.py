@@ -272,9 +272,7 @@ async def roster():
     """Name and groups are kept and pushed to the other device; removal ends both sides."""
     alice, bob = await friends("alice", "bob")
     other = await Client("alice", "other").enter()
-    await alice.client_roster.update(f"bob@{DOMAIN}", name="Robert", groups=["work", "동료"]) \
-        if asyncio.iscoroutinefunction(alice.client_roster.update) else \
-        alice.update_roster(f"bob@{DOMAIN}", name="Robert", groups=["work", "동료"])
+    await alice.update_roster(f"bob@{DOMAIN}", name="Robert", groups=["work", "동료"])
     for _ in range(100):
         item = other.client_roster[f"bob@{DOMAIN}"]
         if item["name"] == "Robert":
@@ -373,13 +371,11 @@ async def upload():
     """slixmpp asks for a slot and sends the file; anybody may get it."""
     web = f"https://{server().address}:5443"
     server().ctl("setting", "set", "upload.url", web)
-    # It takes no other authority. Debian 13's aiohttp has read the variable at its import.
+    # It takes no other authority. aiohttp has read the variable at its import.
     os.environ["SSL_CERT_FILE"] = str(server().pki / "ca.pem")
-    if hasattr(aiohttp.connector, "_SSL_CONTEXT_VERIFIED"):
-        aiohttp.connector._SSL_CONTEXT_VERIFIED.load_default_certs()
+    aiohttp.connector._SSL_CONTEXT_VERIFIED.load_default_certs()
     alice, data = await Client("alice").enter(), os.urandom(100_000)
     alice.register_plugin("xep_0363")
-    alice["xep_0363"].upload_service = f"upload.{DOMAIN}"  # its search ends in a fault of its own
     url = await alice["xep_0363"].upload_file("photo.jpg", len(data), input_file=io.BytesIO(data))
     expect(url.startswith(web) and url.endswith("photo.jpg"), url)
     async with aiohttp.ClientSession() as session, session.get(url) as answer:
@@ -466,5 +462,4 @@ async def a_call_and_a_meeting():
 
 
 if __name__ == "__main__":
-    asyncio.set_event_loop(asyncio.new_event_loop())
     sys.exit(cases.main(close))

@@ -1,7 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """slixmpp's rooms (its plugin xep_0045): what it waits for has to come, in the order it expects."""
-import asyncio
 import pathlib
 import sys
 import uuid
@@ -13,7 +12,7 @@ from slixmpp.exceptions import IqError, PresenceError
 import cases
 from cases import case, expect
 from server import DOMAIN
-from slixperson import LIMIT_S, Client, close, server, join_room
+from slixperson import LIMIT_S, Client, close, server
 
 Client.PLUGINS += ("xep_0045", "xep_0249")
 EVENTS = ("groupchat_message", "groupchat_subject", "groupchat_presence", "groupchat_invite",
@@ -33,7 +32,7 @@ def rooms(client):
 
 async def enter(client, room, **wishes):
     """Own presence, subject, occupants, history."""
-    return await join_room(client, room, client.boundjid.user, timeout=LIMIT_S, **wishes)
+    return await rooms(client).join_muc_wait(room, client.boundjid.user, timeout=LIMIT_S, **wishes)
 
 
 async def create(client):
@@ -134,5 +133,4 @@ async def messages_and_a_subject_from_the_server():
 
 
 if __name__ == "__main__":
-    asyncio.set_event_loop(asyncio.new_event_loop())
     sys.exit(cases.main(close))

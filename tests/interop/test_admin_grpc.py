@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""python3-grpcio, a gRPC client nobody here wrote, against the admin API.
+"""grpcio, a gRPC client nobody here wrote, against the admin API.
 
 PRESENCED_ADMIN_SOCKET=PATH talks to a node that runs already (its cluster is initialised
 if need be); otherwise the test starts one of its own. PRESENCED_ADMIN_ADDRESS=HOST:PORT
@@ -19,7 +19,8 @@ import tempfile
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "tests/support"))
 import grpc
-from google.protobuf import descriptor_pb2, descriptor_pool, message_factory
+from google.protobuf import descriptor_pb2, descriptor_pool
+from google.protobuf.message_factory import GetMessageClass
 
 import cases
 from cases import Skip, case, expect
@@ -40,10 +41,10 @@ def load_messages():
     pool = descriptor_pool.DescriptorPool()
     for file in files.file:
         pool.Add(file)
-    return pool, message_factory.MessageFactory(pool)
+    return pool
 
 
-POOL, FACTORY = load_messages()
+POOL = load_messages()
 
 
 def server():
@@ -80,8 +81,8 @@ class Api:
         service, _, method = name.rpartition(".")
         package = "grpc.health.v1." if service == "Health" else "presenced.admin.v1."
         found = POOL.FindServiceByName(package + service).FindMethodByName(method)
-        return (f"/{package}{service}/{method}", FACTORY.GetPrototype(found.input_type),
-                FACTORY.GetPrototype(found.output_type))
+        return (f"/{package}{service}/{method}", GetMessageClass(found.input_type),
+                GetMessageClass(found.output_type))
 
     def __call__(self, rpc, /, **fields):
         path, request, answer = self.method(rpc)
@@ -142,7 +143,7 @@ def a_user_from_create_to_remove():
 @case
 def import_tells_each_refused_row():
     api = local()
-    row = FACTORY.GetPrototype(POOL.FindMessageTypeByName("presenced.admin.v1.ImportRow"))
+    row = GetMessageClass(POOL.FindMessageTypeByName("presenced.admin.v1.ImportRow"))
     rows = [row(line=i + 1, user=f"import{i}", password=f"p{i}") for i in range(20)]
     rows += [row(line=21, user="import3", password="again"),
              row(line=22, user="a b", password="x"),

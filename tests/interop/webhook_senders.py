@@ -22,7 +22,6 @@ from stock_client import python_driver
 from wire import CLIENT, Wire, signed_in
 
 ROOM = f"ops@conference.{DOMAIN}"
-SLACK_SDK = "slack-sdk==3.53.0"
 LIMIT_S = 90
 stack = contextlib.ExitStack()
 
@@ -140,7 +139,7 @@ def gitlabs_library_posts_a_form() -> None:
 
 @case
 def slacks_sdk_posts_blocks() -> None:
-    run(*python_driver("slack_webhook.py", SLACK_SDK), add("Deploy"))
+    run(*python_driver("slack_webhook.py"), add("Deploy"))
     text = shown("Deploy")
     expect(text.splitlines() == [
         "Deployed", "@here see the log (https://ci.example/1)", "Roll back (https://ci.example/back)",

@@ -12,7 +12,7 @@ from cases import case, expect
 from javascript import Program, library
 from server import DOMAIN, PASSWORD, Server
 
-PACKAGE, COMPONENT = "@xmpp/client@0.14.0", "@xmpp/component@0.13.1"
+PACKAGE, COMPONENT = "@xmpp/client@0.14.0", "@xmpp/component@0.13.3"
 GATEWAY = "gateway.test"
 the_server = None
 

@@ -7,6 +7,7 @@ were answered must be as if each operation had happened in one moment (tests/bla
 A minute on three nodes, and then on three, five and seven nodes at a time. With --long those are 21
 runs of three minutes. PRESENCED_SEED repeats a run's choices.
 """
+import multiprocessing
 import os
 import pathlib
 import random
@@ -146,7 +147,8 @@ def many_runs():
     rows = []
     (ROOT / "build/tests").mkdir(parents=True, exist_ok=True)
     print(ROW.format("run", "faults", *OUTCOMES, "verdict"), flush=True)
-    with ProcessPoolExecutor(len(SIZES)) as pool:
+    # Only a forked process has this one's seed and cases.is_long.
+    with ProcessPoolExecutor(len(SIZES), multiprocessing.get_context("fork")) as pool:
         runs = [pool.submit(live_aside, size, number)
                 for number in range(RUNS_OF_EACH if cases.is_long else 1) for size in SIZES]
         for run in as_completed(runs):

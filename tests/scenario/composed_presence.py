@@ -209,7 +209,7 @@ def directed_presence_alone_lasts_on_another_node():
 def a_block_withdraws_a_strangers_directed_presence():
     names = sip_users(cluster().nodes[0], "ann", "cy")
     cluster().wait_well()
-    ann, cy = map(online, cluster().nodes, names)
+    ann, cy = map(online, cluster().nodes, names, strict=True)
     cy.wire.send(f"<presence to='{ann.wire.jid}'/>")
     ann.sees(f"{names[1]}@{DOMAIN}", {"desk": PLAIN})
     set_blocked(ann.wire, f"{names[1]}@{DOMAIN}", True)
@@ -243,7 +243,7 @@ def tune_client(node, name):
 
 @case
 def blocking_corrects_what_both_hold():
-    check_blocking(*map(tune_client, cluster().nodes, friends(cluster())))
+    check_blocking(*map(tune_client, cluster().nodes, friends(cluster()), strict=True))
 
 
 def check_remote_contact(ours, ann, ben):

@@ -34,7 +34,7 @@ def peered_clients():
     for node, name in zip(nodes(), names, strict=True):
         node.add_users(name)
         wait_drained(node)
-    return map(signed_in, nodes(), names)
+    return map(signed_in, nodes(), names, strict=True)
 
 
 def payload(size_kib):

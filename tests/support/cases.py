@@ -7,6 +7,7 @@ A case is a function or a coroutine function; it fails by raising, skips by Skip
 """
 import asyncio
 import contextlib
+import functools
 import inspect
 import json
 import os
@@ -88,13 +89,19 @@ def choose(names):
         c.__name__ == n or (n not in known and c.__name__.startswith(n + "_")) for n in names)]
 
 
+@functools.cache
+def event_loop():
+    """One for all cases, because a client may outlive its case."""
+    return asyncio.new_event_loop()
+
+
 def run_case(one):
     with contextlib.ExitStack() as stack:
         for check in after_each:
             stack.callback(check)
         result = one()
         if inspect.iscoroutine(result):
-            asyncio.get_event_loop().run_until_complete(result)
+            event_loop().run_until_complete(result)
         expect(not inspect.isgenerator(result) and not inspect.isasyncgen(result),
                "a case must not be a generator")
 

@@ -6,7 +6,7 @@ import time
 import gi
 
 gi.require_version("Soup", "3.0")
-from gi.repository import Gio, GLib
+from gi.repository import Gio, GLib, Soup
 from nbxmpp.client import Client
 from nbxmpp.const import ConnectionProtocol, ConnectionType
 from nbxmpp.protocol import JID, Iq, Message
@@ -45,8 +45,7 @@ class Person:
         authority = str(server.pki / "ca.pem")
         client.set_accepted_certificates([Gio.TlsCertificate.new_from_file(
             str(server.pki / f"{server.name}.pem"))])
-        client.http_session.get_soup_session().set_tls_database(
-            Gio.TlsFileDatabase.new(authority))
+        self.http = Soup.Session(tls_database=Gio.TlsFileDatabase.new(authority), timeout=LIMIT_S)
         for signal in SIGNALS:
             client.subscribe(signal, lambda _, what, *rest: self.seen.append((what, rest)))
         for kind in ("message", "presence"):
@@ -99,13 +98,11 @@ class Person:
 
     def fetch(self, method, address, body=None):
         """By HTTP; the body of the answer, which has to be a good one."""
-        ends, one = [], self.client.http_session.create_request()
+        request = Soup.Message.new(method, address)
         if body:
-            one.set_request_body("application/octet-stream", body)
-        one.send(method, address, callback=lambda done: ends.append(
-            (done.is_complete(), done.get_data(), done.get_error_string())))
-        is_complete, data, why = turn_until(f"answer to {method}", lambda: ends)[0]
-        expect(is_complete, method, why)
+            request.set_request_body_from_bytes("application/octet-stream", GLib.Bytes(body))
+        data = self.http.send_and_read(request).get_data()
+        expect(request.get_status() in (200, 201), method, request.get_status())
         return data
 
     def wait(self, what, test=lambda *told: True, limit_s=LIMIT_S):

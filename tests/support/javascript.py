@@ -11,24 +11,22 @@ from cases import Skip, expect, wait_for
 from folder_lock import locked_folder
 from server import DOMAIN, PASSWORD, ROOT
 
-NODE_MIN = 20
-
 
 def library(name, *packages):
-    """The folder with these packages; installed when they are not there."""
+    """The folder with these packages; installed when they are not there in these versions."""
     folder = ROOT / "build/tests" / name
-    version = subprocess.run(["node", "--version"], text=True, capture_output=True, check=False) \
-        if shutil.which("node") and shutil.which("npm") else None
-    if not version or int(version.stdout[1:].split(".")[0]) < NODE_MIN:
-        raise Skip(f"install Node.js {NODE_MIN} or later with npm")
+    if not shutil.which("npm"):
+        raise Skip("install Node.js: ./deploy/packages test")
     with locked_folder(folder):
-        if not all((folder / "node_modules" / p.rpartition("@")[0]).exists() for p in packages):
+        stamp, wanted = folder / "installed", " ".join(packages)
+        if not stamp.exists() or stamp.read_text() != wanted:
             (folder / "package.json").write_text("{}")
             done = subprocess.run(["npm", "install", "--no-audit", "--no-fund", *packages],
                                   cwd=folder, text=True, capture_output=True, timeout=300,
                                   check=False)
             if done.returncode:
                 raise Skip(f"npm install {packages[0]}: {done.stderr.strip().splitlines()[-1:]}")
+            stamp.write_text(wanted)
     return folder
 
 
@@ -44,7 +42,7 @@ class Program:
     def __init__(self, script, folder, server, service, user, name=None):
         self.user, self.seen = user, []
         self.process = subprocess.Popen(
-            ["node", "--experimental-websocket", str(script), str(folder), service, DOMAIN,
+            ["node", str(script), str(folder), service, DOMAIN,
              name or user, PASSWORD.format(user)], text=True, stdin=subprocess.PIPE,
             stdout=subprocess.PIPE,
             env={**os.environ, "NODE_EXTRA_CA_CERTS": str(server.pki / "ca.pem")})

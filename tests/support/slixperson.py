@@ -2,14 +2,10 @@
 """slixmpp, a client library nobody here wrote, as a person who waits for what comes; and the node
 that all cases of a script share."""
 import asyncio
-import sys
 
 import slixmpp
 
-from server import DOMAIN, PASSWORD, ROOT, Server
-
-sys.path.append(str(ROOT / "deploy"))
-from slixmpp_compat import connect, join_room
+from server import DOMAIN, PASSWORD, Server
 
 LIMIT_S = 20
 NAMES = ("alice", "bob", "carol", "dave")
@@ -22,6 +18,11 @@ def server():
         the_server = Server().start()
         the_server.add_users(*NAMES)
     return the_server
+
+
+def connect(client, host):
+    client.enable_direct_tls = False  # or it tries that first, on the same port
+    client.connect(host, 5222)
 
 
 class Client(slixmpp.ClientXMPP):

@@ -32,9 +32,9 @@ from server import ROOT
 LIMIT_S = 90
 DRIVERS = ROOT / "tests/support/stock"
 SMACK = ROOT / "tests/interop/smack"
-SLIXMPP, NBXMPP, XMPPJS = "slixmpp==1.17.0", "nbxmpp==7.4.0", "@xmpp/client@0.14.0"
+XMPPJS = "@xmpp/client@0.14.0"
 STANZA = "stanza@12.22.1"
-STROPHE = ("strophe.js@5.0.0", "xhr2@0.2.1", "@xmldom/xmldom@0.9.12", "ws@8", "saxes@6")
+STROPHE = ("strophe.js@5.0.0", "xhr2@0.2.1", "@xmldom/xmldom@0.9.12", "ws@8.23.4", "saxes@6.0.0")
 
 
 def run(*command):
@@ -42,18 +42,12 @@ def run(*command):
     expect(done.returncode == 0, *command, done.stdout[-4000:], done.stderr[-4000:])
 
 
-def python_driver(file, package, *pip_options):
-    folder = ROOT / "build/tests" / package.replace("==", "-")
-    with locked_folder(folder):
-        if not (folder / "installed").exists():
-            run(sys.executable, "-m", "venv", "--system-site-packages", folder)
-            run(folder / "bin/python", "-m", "pip", "install", *pip_options, package)
-            (folder / "installed").touch()
-    return [folder / "bin/python", "-B", DRIVERS / file]
+def python_driver(file):
+    return [sys.executable, "-B", DRIVERS / file]
 
 
 def node_driver(file, name, *packages):
-    return ["node", "--experimental-websocket", DRIVERS / file, library(name, *packages)]
+    return ["node", DRIVERS / file, library(name, *packages)]
 
 
 @functools.cache
@@ -69,10 +63,9 @@ def smack_program(source):
 
 
 COMMANDS = {
-    "slixmpp": lambda: python_driver("slixmpp_driver.py", SLIXMPP),
+    "slixmpp": lambda: python_driver("slixmpp_driver.py"),
     "slixmpp-debian": lambda: ["/usr/bin/python3", "-B", DRIVERS / "slixmpp_driver.py"],
-    # Debian's python3-nbxmpp brings the dependencies, which pip would have to compile.
-    "nbxmpp": lambda: python_driver("nbxmpp_driver.py", NBXMPP, "--no-deps"),
+    "nbxmpp": lambda: python_driver("nbxmpp_driver.py"),
     "xmpp.js": lambda: node_driver("xmppjs_driver.mjs", "stock-xmppjs", XMPPJS),
     "strophe": lambda: [*node_driver("strophe_driver.mjs", "strophe", *STROPHE), "websocket"],
     "strophe-bosh": lambda: [*node_driver("strophe_driver.mjs", "strophe", *STROPHE), "xbosh"],

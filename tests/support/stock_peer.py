@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A peer cluster made of python3-grpcio. Its CA and certificate are in a folder of the server,
+"""A peer cluster made of grpcio. Its CA and certificate are in a folder of the server,
 under the peer's name."""
 
 import functools
@@ -17,7 +17,7 @@ CROCKFORD = "0123456789abcdefghjkmnpqrstvwxyz"
 
 
 @functools.cache
-def factory():
+def descriptors():
     pool = descriptor_pool.DescriptorPool()
     with tempfile.NamedTemporaryFile() as out:
         command = [
@@ -34,7 +34,7 @@ def factory():
         )
         for file in descriptor_pb2.FileDescriptorSet.FromString(out.read()).file:
             pool.Add(file)
-    return message_factory.MessageFactory(pool)
+    return pool
 
 
 def make_identity(server, name="stock"):
@@ -48,8 +48,8 @@ def make_identity(server, name="stock"):
 
 
 def message_type(name):
-    return factory().GetPrototype(
-        factory().pool.FindMessageTypeByName(f"presenced.peering.v1.{name}")
+    return message_factory.GetMessageClass(
+        descriptors().FindMessageTypeByName(f"presenced.peering.v1.{name}")
     )
 
 
