@@ -147,7 +147,7 @@ def minute_of(stamp):
 
 
 async def archive(client, **filters):
-    result = await client["xep_0313"].retrieve(rsm={"max": 50}, **filters)
+    result = await client.plugin["xep_0313"].retrieve(rsm={"max": 50}, **filters)
     found = (message["mam_result"]["forwarded"] for message in result["mam"]["results"])
     return [
         (minute_of(f["delay"]["stamp"]), f["stanza"]["from"], f["stanza"]["body"]) for f in found
@@ -202,7 +202,7 @@ def every_format_gives_the_same_rows():
 async def rooms_keep_their_options_members_and_history():
     first_wave()
     alice, carol, dave = [await Client(name).enter() for name in ("alice", "carol", "dave")]
-    rooms, room = alice["xep_0045"], JID(NEW)
+    rooms, room = alice.plugin["xep_0045"], JID(NEW)
     _, subject, _, history = await rooms.join_muc_wait(
         room, "A", password="k,ey", maxstanzas=20, timeout=LIMIT_S
     )
@@ -220,7 +220,8 @@ async def rooms_keep_their_options_members_and_history():
         expect(await rooms.get_affiliation_list(room, kind) == [user], kind)
     for client, condition in ((carol, "forbidden"), (dave, "registration-required")):
         try:
-            await client["xep_0045"].join_muc_wait(room, "X", password="k,ey", timeout=LIMIT_S)
+            await client.plugin["xep_0045"].join_muc_wait(
+                room, "X", password="k,ey", timeout=LIMIT_S)
             raise AssertionError(f"{client.boundjid} entered")
         except PresenceError as error:
             expect(error.condition == condition, error.condition)

@@ -196,13 +196,12 @@ def a_node_stops_during_a_scan():
 @case
 async def slixmpp_learns_the_reason():
     node().ctl("setting", "set", "upload.url", f"https://{node().address}:5443")
-    # It takes no other authority. Debian 13's aiohttp has read the variable at its import.
+    # It takes no other authority. aiohttp has read the variable at its import.
     os.environ["SSL_CERT_FILE"] = str(node().pki / "ca.pem")
-    if hasattr(aiohttp.connector, "_SSL_CONTEXT_VERIFIED"):
-        aiohttp.connector._SSL_CONTEXT_VERIFIED.load_default_certs()
+    aiohttp.connector._SSL_CONTEXT_VERIFIED.load_default_certs()
     client = await slixperson.Client("carol").enter()
     client.register_plugin("xep_0363")
-    plugin = client["xep_0363"]
+    plugin = client.plugin["xep_0363"]
     plugin.upload_service = f"upload.{DOMAIN}"
     await plugin.upload_file("good.txt", 4, input_file=io.BytesIO(b"good"))
     try:

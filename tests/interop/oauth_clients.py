@@ -305,13 +305,13 @@ async def slixmpp_with_oauthbearer_and_plain():
     token = tokens.get_tokens(node(), "alice")["access_token"]
     alice, bob, refused = (slixperson.Client(name) for name in ("alice", "bob", "carol"))
     for client, mechanism in ((alice, "OAUTHBEARER"), (bob, "PLAIN"), (refused, "OAUTHBEARER")):
-        client["feature_mechanisms"].use_mech = mechanism
+        client.plugin["feature_mechanisms"].use_mech = mechanism
         client.credentials["access_token"] = token
     await asyncio.gather(alice.enter(), bob.enter())
     alice.send_message(bob.boundjid, "with a token")
     await bob.wait("message", lambda m: m["body"] == "with a token")
     refused.add_event_handler("failed_auth", lambda data: refused.note("failed_auth", data))
-    refused.connect((node().address, 5222))
+    slixperson.connect(refused, node().address)
     expect((await refused.wait("failed_auth"))["condition"] == "not-authorized")
     for client in (alice, bob, refused):
         await client.leave()

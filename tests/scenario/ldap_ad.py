@@ -143,13 +143,14 @@ async def shown(colleague):
     await colleague.get_roster()  # empty if the pushes have kept the client's copy current
     roster, seen = colleague.client_roster, {}
     for jid in [JID(jid) for jid in roster if roster[jid]["subscription"] == "both"]:
-        card = await colleague["xep_0054"].get_vcard(jid)
-        page = await colleague["xep_0313"].retrieve(with_jid=jid)
+        card = await colleague.plugin["xep_0054"].get_vcard(jid)
+        page = await colleague.plugin["xep_0313"].retrieve(with_jid=jid)
         texts = [m["mam_result"]["forwarded"]["stanza"]["body"] for m in page["mam"]["results"]]
         name, photo = card["vcard_temp"]["FN"], card["vcard_temp"]["PHOTO"]["BINVAL"]
         expect(roster[jid]["name"] == name, "the contact list shows", roster[jid]["name"])
         if photo:
-            item = await colleague["xep_0084"].retrieve_avatar(jid, hashlib.sha1(photo).hexdigest())
+            item = await colleague.plugin["xep_0084"].retrieve_avatar(
+                jid, hashlib.sha1(photo).hexdigest())
             expect(item["pubsub"]["items"]["item"]["avatar_data"]["value"] == photo, item)
         seen[jid.user] = (name, photo, texts)
     return seen
