@@ -30,6 +30,7 @@ from javascript import library
 from server import ROOT
 
 LIMIT_S = 90
+SYSTEM_CAS = "/etc/ssl/certs/ca-certificates.crt"  # a Python with its own OpenSSL looks elsewhere
 DRIVERS = ROOT / "tests/support/stock"
 SMACK = ROOT / "tests/interop/smack"
 XMPPJS = "@xmpp/client@0.14.0"
@@ -88,7 +89,8 @@ class StockClient:
             self.process = subprocess.Popen(
                 [*machine.inside, *COMMANDS[library_name](), person.address, person.password],
                 stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log, text=True,
-                env={**machine.environment, "NODE_EXTRA_CA_CERTS": "ca.pem",
+                env={"SSL_CERT_FILE": SYSTEM_CAS, **machine.environment,
+                     "NODE_EXTRA_CA_CERTS": "ca.pem",
                      **({"PUBLIC_HOST": public_host} if public_host else {})})
         threading.Thread(target=self.read, daemon=True).start()
 
