@@ -45,7 +45,7 @@ enum { /* hex digits */
 static void access_caller_accept(struct rpc_caller *caller, enum rpc_role role,
                                  const char *kind, const char *name)
 {
-    caller->role = MAX(role, RPC_ROLE_ANYONE);
+    caller->role = (enum rpc_role)MAX(role, RPC_ROLE_ANYONE);
     (void)snprintf(caller->name, sizeof(caller->name), "%s%s", kind, name);
     utf8_repair(caller->name);
 }
@@ -144,7 +144,7 @@ static enum rpc_role access_caller_subject_role(const X509 *certificate)
         const ASN1_STRING *text = X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, at));
         const enum rpc_role role = rpc_table_role_parse(
             span_of(ASN1_STRING_get0_data(text), (size_t)ASN1_STRING_length(text)));
-        highest = MAX(role, highest);
+        highest = (enum rpc_role)MAX(role, highest);
     }
     return highest;
 }

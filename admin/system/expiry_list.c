@@ -330,7 +330,7 @@ static void expiry_check(struct check_report *c, const char *id, const struct ex
         double earliest_s = INFINITY;
         for (size_t i = 0; i < list->count; i++) {
             const Admin__Expiry *item = list->items[i];
-            const double until_s = (double)item->expires_us / EXPIRY_US;
+            const double until_s = (double)item->expires_us / (double)EXPIRY_US;
             if (strcmp(item->kind, expiry_kinds[kind].name) != 0)
                 continue;
             earliest_s = MIN(until_s, earliest_s);

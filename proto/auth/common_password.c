@@ -16,5 +16,5 @@ bool common_password_matches(struct span password)
     CLEANUP(strbuf_wipe) struct strbuf text = {0};
 
     strbuf_add(&text, span_first(password, COMMON_PASSWORD_SIZE_MAX));
-    return text.size == 0 || ZxcvbnMatch(text.data, NULL, NULL) < COMMON_PASSWORD_BITS;
+    return text.size == 0 || ZxcvbnMatch(text.data, NULL, NULL) < (double)COMMON_PASSWORD_BITS;
 }

@@ -79,7 +79,8 @@ static bool plan_deletion(const struct compaction_plan_file *files, size_t count
         if (files[i].deletions >= DELETIONS_MIN)
             plan_spread_deletions(files, count, &files[i], deleted);
     size_t at = 0;
-    while (at < count && deleted[at] * DELETED_SHARE <= (double)plan_live_rows(&files[at]))
+    while (at < count &&
+           deleted[at] * (double)DELETED_SHARE <= (double)plan_live_rows(&files[at]))
         at++;
     free(deleted);
     if (at < count)

@@ -121,7 +121,7 @@ struct sim_life {
 #define SIM_LIFE_TRACE(l, ...)                                                                 \
     do {                                                                                       \
         if ((l)->config->is_traced) {                                                          \
-            (void)printf("%9.3f ms  ", (double)(l)->clock.now_us / SIM_CLOCK_MS);              \
+            (void)printf("%9.3f ms  ", (double)(l)->clock.now_us / (double)SIM_CLOCK_MS);      \
             (void)printf(__VA_ARGS__);                                                         \
             (void)printf("\n");                                                                \
         }                                                                                      \

@@ -257,9 +257,7 @@ void delivery_bounced(struct im_worker *w, struct span user, struct packet *p,
 static bool delivery_is_known(struct im_worker *w, struct span user)
 {
     READ_OWNED Store__UserRow *row = NULL;
-    if (read_user(im_view(w->im), user, &row) < 1)
-        return false;
-    return true;
+    return read_user(im_view(w->im), user, &row) == 1;
 }
 
 bool delivery_early(struct im_worker *w, struct packet *p, uint64_t after_index)

@@ -336,7 +336,7 @@ static bool oidc_read_logout(const json_t *payload, const struct oidc_token_term
 {
     const json_t *issued = json_object_get(payload, "iat"),
                  *exp = json_object_get(payload, "exp");
-    const double end = json_number_value(issued) + OIDC_TOKEN_LOGOUT_AGE_MAX_S;
+    const double end = json_number_value(issued) + (double)OIDC_TOKEN_LOGOUT_AGE_MAX_S;
     if (!json_is_object(json_object_get(json_object_get(payload, "events"), OIDC_LOGOUT_EVENT)))
         return sso_claims_refuse(claims, "the token has no back-channel logout event");
     if (json_object_get(payload, "nonce"))

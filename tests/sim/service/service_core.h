@@ -225,7 +225,7 @@ struct service {
 #define SERVICE_TRACE(s, ...)                                                                  \
     do {                                                                                       \
         if ((s)->config->is_traced) {                                                          \
-            (void)printf("%9.3f ms  ", (double)(s)->clock.now_us / SIM_CLOCK_MS);              \
+            (void)printf("%9.3f ms  ", (double)(s)->clock.now_us / (double)SIM_CLOCK_MS);      \
             (void)printf(__VA_ARGS__);                                                         \
             (void)printf("\n");                                                                \
         }                                                                                      \

@@ -143,7 +143,7 @@ static void threads_that_ended_still_count(void **state)
     }
     for (int i = 0; i < THREADS; i++)
         (void)pthread_join(threads[i], NULL);
-    assert_true(metric_value(m) == (double)THREADS * ADDS);
+    assert_true(metric_value(m) == (double)THREADS * (double)ADDS);
     assert_true(rendered_has(false, "presenced_much_seconds_sum{k=\"v\"} 80\n"));
 }
 

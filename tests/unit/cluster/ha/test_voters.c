@@ -15,10 +15,10 @@ static struct voter_plan_step look(struct voters *v, bool is_third_alive, uint64
                                         {.id = 4, .group = "", .is_alive = true}};
     const struct replica_group group = {.is_leader = true,
                                         .member_count = 4,
-                                        .members = {{1, MEMBERSHIP_VOTER, true},
-                                                    {2, MEMBERSHIP_VOTER, true},
-                                                    {3, MEMBERSHIP_VOTER, true},
-                                                    {4, MEMBERSHIP_STANDBY, true}}};
+                                        .members = {{1, MEMBERSHIP_VOTER, true, false},
+                                                    {2, MEMBERSHIP_VOTER, true, false},
+                                                    {3, MEMBERSHIP_VOTER, true, false},
+                                                    {4, MEMBERSHIP_STANDBY, true, false}}};
     return voters_next(v, nodes, COUNT_OF(nodes), &group, SELF, now_ms);
 }
 
@@ -49,7 +49,7 @@ static void a_new_node_votes_at_once(void **state)
     const struct replica_group group = {
         .is_leader = true,
         .member_count = 2,
-        .members = {{1, MEMBERSHIP_VOTER, true}, {2, MEMBERSHIP_STANDBY, true}}};
+        .members = {{1, MEMBERSHIP_VOTER, true, false}, {2, MEMBERSHIP_STANDBY, true, false}}};
     assert_int_equal(voters_next(&v, nodes, 2, &group, SELF, START_MS).action,
                      VOTER_PLAN_NOTHING);
     nodes[1].is_alive = true;
@@ -65,7 +65,7 @@ static void only_a_leader_plans(void **state)
     const struct voters_node nodes[] = {{.id = 1, .group = "", .is_alive = true},
                                         {.id = 2, .group = "", .is_alive = true}};
     const struct replica_group group = {.member_count = 1,
-                                        .members = {{2, MEMBERSHIP_VOTER, true}}};
+                                        .members = {{2, MEMBERSHIP_VOTER, true, false}}};
     assert_int_equal(voters_next(&v, nodes, 2, &group, SELF, START_MS).action,
                      VOTER_PLAN_NOTHING);
 }
@@ -78,7 +78,7 @@ static enum voter_plan_action prefer(struct voters *v, bool is_healthy, uint64_t
     const struct replica_group group = {
         .is_leader = true,
         .member_count = 2,
-        .members = {{1, MEMBERSHIP_VOTER, true}, {2, MEMBERSHIP_VOTER, true}}};
+        .members = {{1, MEMBERSHIP_VOTER, true, false}, {2, MEMBERSHIP_VOTER, true, false}}};
     return voters_next(v, nodes, COUNT_OF(nodes), &group, SELF, now_ms).action;
 }
 
