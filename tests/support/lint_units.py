@@ -8,12 +8,15 @@ A changed header is checked through a file that includes it. CI's slices and
 
 The files are checked in the translation units of source_groups.py. If a unit has a finding, its
 files are checked one by one, and only that result counts.
+
+Files that are newer than the last checks of .clang-tidy also get those.
 """
 
 import collections
 import json
 import os
 import pathlib
+import re
 import shlex
 import subprocess
 import sys
@@ -21,7 +24,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "deploy/cmake"))
-from released import PREVIOUS
+from released import PREVIOUS, RELEASE_0_6_0
 from source_groups import groups_of
 
 FOLDERS = ("base", "proto", "replication", "cluster", "admin", "node", "tests")
@@ -69,9 +72,9 @@ def units_of(build):
     return [(files, flags) for flags in paths for files in groups_of(paths[flags])]
 
 
-def tidy(build, path, flags, *options):
+def tidy(build, path, flags, *options, checks=CHECKS):
     """The findings; empty if there are none."""
-    command = ["clang-tidy-22", "-quiet", f"-checks={CHECKS}", *options, path, "--", *flags]
+    command = ["clang-tidy-22", "-quiet", f"-checks={checks}", *options, path, "--", *flags]
     done = subprocess.run(command, cwd=build, capture_output=True, text=True, check=False)
     return f"{path}:\n{done.stdout}{done.stderr}" if done.returncode else ""
 
@@ -91,12 +94,25 @@ def check(build, number, files, flags):
     return "".join(tidy(build, path, flags) for path in files)
 
 
+def check_newer_files(build, units):
+    later = (ROOT / ".clang-tidy").read_text().partition("predate the rest")[2]
+    checks = ",".join(re.findall(r"(?m)^  - -(\S+)$", later))
+    older = git_paths("ls-tree", "-r", "--name-only", RELEASE_0_6_0)
+    newer = {ROOT / name for name in git_paths("ls-files", "-co", "--exclude-standard", "*.[ch]")
+             if name not in older}
+    headers = "|".join(re.escape(str(path)) for path in newer if path.suffix == ".h")
+    return "".join(tidy(build, path, flags, f"-header-filter=^({headers or '-'})$",
+                        checks=f"-*,{checks}")
+                   for files, flags in units for path in files if path in newer)
+
+
 def main():
     build = pathlib.Path(sys.argv[1]).resolve()
     (build / "lint").mkdir(exist_ok=True)
     units = units_of(build)
     with ThreadPoolExecutor(os.cpu_count()) as pool:
         findings = "".join(pool.map(lambda n: check(build, n, *units[n]), range(len(units))))
+    findings += check_newer_files(build, units)
     print(findings or f"no findings in {sum(len(files) for files, _ in units)} files")
     return 1 if findings else 0
 
