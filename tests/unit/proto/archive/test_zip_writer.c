@@ -45,7 +45,8 @@ static void zip_case_holds(void **state)
                   "assert z.read(last).decode() == last.filename + \".\" == \"\\uac00/%u.\"; "
                   "assert last.date_time == (2027, 1, 15, 8, 0, 0)'",
                   fd, t->count, t->count - 1);
-    assert_int_equal(system(text.data), 0); /* NOLINT(cert-env33-c): a fixed command */
+    /* NOLINTNEXTLINE(bugprone-command-processor,cert-env33-c): a fixed command */
+    assert_int_equal(system(text.data), 0);
     (void)close(fd);
     zip_writer_free(w);
     strbuf_done(&out);

@@ -55,15 +55,15 @@ static void pbkdf2_case_holds(void **state)
 static void rfc_6070_holds(void **state)
 {
     (void)state;
-    static const uint8_t once[20] = "\x0c\x60\xc8\x0f\x96\x1f\x0e\x71\xf3\xa9"
+    static const uint8_t once[] = "\x0c\x60\xc8\x0f\x96\x1f\x0e\x71\xf3\xa9"
                                     "\xb5\x24\xaf\x60\x12\x06\x2f\xe0\x37\xa6";
-    static const uint8_t often[20] = "\x4b\x00\x79\x01\xb7\x65\x48\x9a\xbe\xad"
+    static const uint8_t often[] = "\x4b\x00\x79\x01\xb7\x65\x48\x9a\xbe\xad"
                                      "\x49\xd9\x26\xf7\x21\xd0\x65\xa4\x29\xc1";
     uint8_t got[20];
     pbkdf2_derive(PBKDF2_SHA_1, SPAN("password"), SPAN("salt"), 1, got);
-    assert_memory_equal(got, once, sizeof(once));
+    assert_memory_equal(got, once, sizeof(once) - 1);
     pbkdf2_derive(PBKDF2_SHA_1, SPAN("password"), SPAN("salt"), 4096, got);
-    assert_memory_equal(got, often, sizeof(often));
+    assert_memory_equal(got, often, sizeof(often) - 1);
 }
 
 /* Many at once against one by one: full lanes, a few left over, too few for lanes. The

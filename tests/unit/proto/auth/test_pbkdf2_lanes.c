@@ -104,7 +104,7 @@ static void lanes_case_holds(void **state)
 static void rfc_6070_holds_in_each_lane(void **state)
 {
     (void)state;
-    static const uint8_t often[20] = "\x4b\x00\x79\x01\xb7\x65\x48\x9a\xbe\xad"
+    static const uint8_t often[] = "\x4b\x00\x79\x01\xb7\x65\x48\x9a\xbe\xad"
                                      "\x49\xd9\x26\xf7\x21\xd0\x65\xa4\x29\xc1";
     const size_t width = pbkdf2_lanes_width(PBKDF2_SHA_1);
     struct pbkdf2_lane lanes[PBKDF2_MANY];
@@ -114,7 +114,7 @@ static void rfc_6070_holds_in_each_lane(void **state)
         lanes_begin(&lanes_cases[0], "password", &lanes[i]);
     pbkdf2_lanes_iterate(PBKDF2_SHA_1, lanes, width, 4096);
     for (size_t i = 0; i < width; i++)
-        assert_memory_equal(lanes[i].sum, often, sizeof(often));
+        assert_memory_equal(lanes[i].sum, often, sizeof(often) - 1);
 }
 
 int main(void)
