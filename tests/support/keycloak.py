@@ -9,7 +9,7 @@
         log_in(page, "alice")                # in a browser that the node has sent to Keycloak
 
 A start takes about a minute of processor time. To keep one server for many runs of a script, run
-`tests/support/keycloak.py FOLDER` with /usr/bin/python3, and set PRESENCED_KEYCLOAK=FOLDER.
+`tests/support/keycloak.py FOLDER`, and set PRESENCED_KEYCLOAK=FOLDER.
 """
 
 import contextlib
@@ -19,18 +19,19 @@ import os
 import pathlib
 import re
 import secrets
-import shutil
 import signal
 import subprocess
 import sys
 import tempfile
 
+import maven
 import requests
-from cases import Skip, TimedOut, expect, wait_for
+from cases import TimedOut, expect, wait_for
 from folder_lock import locked_folder
 from server import ROOT, free_address, make_authority, make_certificate
 from stock_client import run
 
+# The latest whose archive Maven can fetch: for 26.8.3 and 26.8.4 it finds only the POM.
 VERSION = "26.7.3"
 HOME = ROOT / f"build/tests/keycloak/keycloak-{VERSION}"
 PASSWORD, CLIENT_SECRET, ADMIN_PASSWORD = "at-keycloak", "keycloak-secret", "keycloak-admin"
@@ -40,13 +41,10 @@ JAVA = {"JAVA_OPTS_APPEND": "-XX:TieredStopAtLevel=1"}
 
 
 def install():
-    if not shutil.which("mvn") or not shutil.which("java"):
-        raise Skip("./deploy/packages java")
+    maven.need_java()
     with locked_folder(HOME.parent):
         if not (HOME / "installed").exists():
-            run("mvn", "-q", "-B", "org.apache.maven.plugins:maven-dependency-plugin:3.6.1:copy",
-                f"-Dartifact=org.keycloak:keycloak-quarkus-dist:{VERSION}:tar.gz",
-                f"-DoutputDirectory={HOME.parent}")
+            maven.fetch(f"org.keycloak:keycloak-quarkus-dist:{VERSION}:tar.gz", HOME.parent)
             archive = HOME.parent / f"keycloak-quarkus-dist-{VERSION}.tar.gz"
             run("tar", "-xzf", archive, "-C", HOME.parent)
             archive.unlink()

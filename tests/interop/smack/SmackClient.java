@@ -50,7 +50,7 @@ public class SmackClient {
     static XMPPTCPConnection alice, bob;
     static final BlockingQueue<String> events = new LinkedBlockingQueue<>();
 
-    public static void main(String[] args) {
+    static void main(String[] args) {
         try {
             SmackConfiguration.setDefaultReplyTimeout(30_000);
             alice = login(args, args[4], args[5]);
@@ -119,15 +119,15 @@ public class SmackClient {
 
     static void rosterAndChat() throws Exception {
         Roster.getInstanceFor(bob).setSubscriptionMode(Roster.SubscriptionMode.accept_all);
-        alice.addStanzaListener(stanza -> events.add("presence"),
+        alice.addStanzaListener(_ -> events.add("presence"),
             stanza -> bob.getUser().equals(stanza.getFrom()));
         Roster.getInstanceFor(alice).createItemAndRequestSubscription(jid(bob), "Bob", new String[] {"Work"});
         await("presence");
-        ChatManager.getInstanceFor(bob).addIncomingListener((from, message, chat) -> events.add(message.getBody()));
+        ChatManager.getInstanceFor(bob).addIncomingListener((_, message, _) -> events.add(message.getBody()));
         ChatManager.getInstanceFor(alice).chatWith(jid(bob)).send("hello");
         await("hello");
         check(MamManager.getInstanceFor(bob).isSupported(), "the archive is advertised");
-        check(MamManager.getInstanceFor(bob).queryMostRecentPage(jid(alice), 10).getMessages().get(0)
+        check(MamManager.getInstanceFor(bob).queryMostRecentPage(jid(alice), 10).getMessages().getFirst()
             .getBody().equals("hello"), "the message is in the archive");
     }
 
@@ -138,7 +138,7 @@ public class SmackClient {
         Request ping = () -> bob.sendIqRequestAndWaitForResponse(new Ping(alice.getUser()));
         refused(Condition.service_unavailable, ping);
         manager.addAllJidsUnblockedListener(() -> events.add("unblocked"));
-        manager.addJidsUnblockedListener(jids -> events.add("unblocked"));
+        manager.addJidsUnblockedListener(_ -> events.add("unblocked"));
         manager.unblockAll();
         await("unblocked");
         ping.run();
@@ -147,7 +147,7 @@ public class SmackClient {
     static void room() throws Exception {
         MultiUserChatManager manager = MultiUserChatManager.getInstanceFor(alice);
         EntityBareJid address = JidCreate.entityBareFrom(
-            jid(alice).getLocalpart() + "@" + manager.getMucServiceDomains().get(0));
+            jid(alice).getLocalpart() + "@" + manager.getMucServiceDomains().getFirst());
         MultiUserChat owner = manager.getMultiUserChat(address);
         owner.create(Resourcepart.from("Alice")).getConfigFormManager().setRoomName("Garden").makeModerated()
             .disablPublicLogging().submitConfigurationForm();
@@ -197,7 +197,7 @@ public class SmackClient {
 
         PubSubManager readers = PubSubManager.getInstanceFor(bob, service);
         LeafNode seen = readers.getLeafNode(node.getId());
-        seen.addItemEventListener(event -> events.add(((Item) event.getItems().get(0)).getId()));
+        seen.addItemEventListener(event -> events.add(((Item) event.getItems().getFirst()).getId()));
         seen.subscribe(jid(bob));
         check(readers.getSubscriptions().size() == 1 && readers.getAffiliations().size() == 1, "own lists");
         check(node.getSubscriptionsAsOwner().size() == 1, "one subscriber");

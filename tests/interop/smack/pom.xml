@@ -3,12 +3,17 @@
 <!-- The libraries of SmackClient.java, which smack_client.py compiles and runs. -->
 <project>
   <modelVersion>4.0.0</modelVersion>
-  <groupId>presenced</groupId>
+  <parent>
+    <groupId>presenced</groupId>
+    <artifactId>test-tools</artifactId>
+    <version>1</version>
+    <relativePath>../../support/pom.xml</relativePath>
+  </parent>
   <artifactId>smack-client</artifactId>
-  <version>1</version>
   <packaging>pom</packaging>
   <properties>
-    <smack.version>4.5.0-beta9</smack.version>
+    <!-- The latest of 4.5, whose API the programs use. The stable 4.4.8 is older, and 4.6 is an alpha. -->
+    <smack.version>4.5.0-rc1</smack.version>
   </properties>
   <dependencies>
     <dependency>

@@ -25,13 +25,13 @@ import org.jivesoftware.smack.tcp.XMPPTCPConnectionConfiguration;
 import org.jivesoftware.smackx.muc.packet.MUCInitialPresence;
 
 public class SmackDriver implements ConnectionListener {
-    public static void main(String[] args) throws Exception {
+    static void main(String[] args) throws Exception {
         SmackConfiguration.setDefaultReplyTimeout(30_000);
         XMPPTCPConnection connection = new XMPPTCPConnection(XMPPTCPConnectionConfiguration.builder()
             .setXmppAddressAndPassword(args[0], args[1]).setSendPresence(false)
             .setCustomX509TrustManager(trust("ca.pem")).build());
         connection.addConnectionListener(new SmackDriver());
-        connection.addStanzaListener(SmackDriver::onStanza, stanza -> true);
+        connection.addStanzaListener(SmackDriver::onStanza, _ -> true);
         connection.addStanzaAcknowledgedListener(stanza -> report("acked", stanza.getStanzaId()));
         ReconnectionManager.getInstanceFor(connection).enableAutomaticReconnection();
         connection.connect().login();
@@ -83,13 +83,15 @@ public class SmackDriver implements ConnectionListener {
     }
 
     static void onStanza(Stanza stanza) {
-        if (stanza instanceof Message message && message.getType() == Message.Type.error) {
-            report("returned", message.getStanzaId());
-        } else if (stanza instanceof Message message && message.getBody() != null) {
-            report("message", message.getFrom(), message.getType(), message.getBody());
-        } else if (stanza instanceof Presence presence) {
-            report("presence", presence.getFrom(), presence.isAvailable() ? null : presence.getType(),
-                presence.getMode() == Presence.Mode.available ? null : presence.getMode(), presence.getStatus());
+        switch (stanza) {
+            case Message message when message.getType() == Message.Type.error ->
+                report("returned", message.getStanzaId());
+            case Message message when message.getBody() != null ->
+                report("message", message.getFrom(), message.getType(), message.getBody());
+            case Presence presence ->
+                report("presence", presence.getFrom(), presence.isAvailable() ? null : presence.getType(),
+                    presence.getMode() == Presence.Mode.available ? null : presence.getMode(), presence.getStatus());
+            default -> { }
         }
     }
 
