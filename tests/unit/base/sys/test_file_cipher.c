@@ -142,8 +142,8 @@ static void refused_head(void **state)
 {
     const struct head_case *c = *state;
     struct strbuf sealed = seal(), text = {0};
-    sealed.data[20] = 1; /* or it might be 0 by chance: damaged in any case */
-    sealed.data[c->at] = c->byte;
+    sealed.data[c->at] =
+        (char)(c->byte + (sealed.data[c->at] == c->byte)); /* a salt is random */
     assert_int_equal(read_all(strbuf_span(&sealed), passphrase, &text), c->rc);
     strbuf_done(&sealed);
     strbuf_done(&text);
