@@ -84,8 +84,8 @@ static void disk_measure(struct disk_monitor *m)
     m->days = disk_forecast_days(&m->history, status.disk_size > status.free_space_min
                                                   ? status.disk_size - status.free_space_min
                                                   : 0);
-    metric_set(m->full, m->days * DISK_FORECAST_DAY_S);
-    metric_set(m->growth, disk_forecast_growth(&m->history) / DISK_FORECAST_DAY_S);
+    metric_set(m->full, m->days * (double)DISK_FORECAST_DAY_S);
+    metric_set(m->growth, disk_forecast_growth(&m->history) / (double)DISK_FORECAST_DAY_S);
     if (now_ms < m->save_ms && day == m->history.today)
         return;
     m->save_ms = now_ms + DISK_SAVE_MS;
@@ -132,9 +132,9 @@ static void disk_check(struct check_report *check)
                          "the disk's use does not grow");
     else
         check_report_add(check, "disk.forecast",
-                         m->days < DISK_FAIL_DAYS   ? CHECK_REPORT_FAIL
-                         : m->days < DISK_WARN_DAYS ? CHECK_REPORT_WARN
-                                                    : CHECK_REPORT_PASS,
+                         m->days < (double)DISK_FAIL_DAYS   ? CHECK_REPORT_FAIL
+                         : m->days < (double)DISK_WARN_DAYS ? CHECK_REPORT_WARN
+                                                            : CHECK_REPORT_PASS,
                          "enlarge the file system of data_dir, or shorten the retention",
                          "the disk is full in %.0f days, at %.0f MiB a day", m->days,
                          disk_forecast_growth(&m->history) / (1 << 20));

@@ -386,8 +386,7 @@ void calendar_poller_run(struct calendar_source *source)
                           (double)source->user_count / 1000;
     source->credit += per_ms * (double)(now_ms - source->credited_ms);
     source->credited_ms = now_ms;
-    if (source->credit > per_ms * POLLER_BURST_MS)
-        source->credit = per_ms * POLLER_BURST_MS;
+    source->credit = MIN(source->credit, per_ms * (double)POLLER_BURST_MS);
     while (source->credit > 0 && now_ms >= source->paused_until_ms &&
            poller_count(source) < max && !record_table_is_congested(source->context->records)) {
         const bool has_suspect = suspect->first && suspect->poll_count < (max + 1) / 2;

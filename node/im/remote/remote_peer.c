@@ -529,9 +529,9 @@ uint64_t remote_peer_quiet_ms(struct im_worker *w, uint64_t peer, bool *ret_is_h
     return im_worker_now_ms(w) - p->heard_ms;
 }
 
-bool remote_peer_wants_snapshot(struct im_worker *w, uint64_t id)
+bool remote_peer_wants_snapshot(struct im_worker *w, uint64_t peer_id)
 {
-    struct remote_peer *peer = remote_peer_of(w, id);
+    struct remote_peer *peer = remote_peer_of(w, peer_id);
     const bool wants = peer->wants_snapshot;
     peer->wants_snapshot = false;
     return wants;

@@ -38,7 +38,7 @@ static void record_format(void **state)
 static void stamp_format(void **state)
 {
     CLEANUP(strbuf_done) struct strbuf bytes = {0};
-    struct sip_dialog dialog = {.stamp = {0, UINT64_C(1) << 42}};
+    struct sip_dialog dialog = {.stamp = {.login_ms = UINT64_C(1) << 42}};
     (void)state;
     sip_dialog_pack(&dialog, &bytes);
     assert_true(span_equal(span_from(strbuf_span(&bytes), bytes.size - 8),
