@@ -361,6 +361,22 @@ static int raftdb_check_entry(const struct raftdb *db, struct log_walk *walk, st
     return 0;
 }
 
+/* An iterator of RocksDB 7.8 ends without an error at a file whose first block it cannot read.
+ * A lookup of the entry that would come next meets that block. */
+static int raftdb_check_end(const struct raftdb *db, uint64_t next, struct strbuf *why)
+{
+    char key[LOG_RECORD_KEY_SIZE];
+    char *error = NULL;
+    log_record_key(key, db->group, next);
+    rocksdb_pinnableslice_t *found = rocksdb_get_pinned_cf(
+        db->rocks.db, db->reading, db->rocks.families[FAMILY_LOG], key, sizeof(key), &error);
+    if (!found)
+        return raftdb_error(&db->rocks, error, why);
+    rocksdb_pinnableslice_destroy(found);
+    strbuf_printf(why, "the log cannot be read from entry %" PRIu64, next);
+    return ERR_CORRUPT;
+}
+
 static int raftdb_walk(struct raftdb *db,
                        void (*each)(uint64_t index, const struct log_record *r, void *arg),
                        void *arg, struct raftdb_boot *boot, struct strbuf *why)
@@ -385,6 +401,8 @@ static int raftdb_walk(struct raftdb *db,
         rc = raftdb_error(&db->rocks, error, why);
     else if (error)
         rocksdb_free(error);
+    if (rc == 0)
+        rc = raftdb_check_end(db, walk.next, why);
     boot->last_index = walk.next - 1;
     return raftdb_result(db, rc);
 }

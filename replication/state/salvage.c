@@ -51,6 +51,7 @@ struct salvage {
     struct statedb_disk *from, *to;
     struct salvage_report *report;
     enum keyspace_cf cf;
+    rocksdb_readoptions_t *reading; /* for that family */
     rocksdb_writebatch_t *batch;
     size_t batch_size;
     int rc;
@@ -114,7 +115,7 @@ static void salvage_take(struct salvage *s, const rocksdb_iterator_t *it,
 
 static rocksdb_iterator_t *salvage_iterator(const struct salvage *s)
 {
-    return rocksdb_create_iterator_cf(s->from->rocks.db, s->from->reading,
+    return rocksdb_create_iterator_cf(s->from->rocks.db, s->reading,
                                       statedb_disk_family(s->from, s->cf));
 }
 
@@ -305,8 +306,11 @@ int salvage_copy(const char *from, const char *to, uint64_t snapshot_index,
         s.rc = statedb_disk_open(to, true, &s.to, why);
     if (s.rc == 0 && statedb_disk_has_family(s.from, KEYSPACE_COMPLIANCE))
         s.rc = rocks_add_family(&s.to->rocks, keyspace_name(KEYSPACE_COMPLIANCE));
-    for (s.cf = 0; s.rc == 0 && statedb_disk_has_family(s.from, s.cf); s.cf++)
+    for (s.cf = 0; s.rc == 0 && statedb_disk_has_family(s.from, s.cf); s.cf++) {
+        s.reading = statedb_disk_scan_options(s.from, s.cf);
         salvage_family(&s);
+        rocksdb_readoptions_destroy(s.reading);
+    }
     if (s.rc == 0)
         salvage_finish(&s);
     return s.rc;

@@ -137,10 +137,8 @@ const struct statedb_view *statedb_view(const struct statedb *db)
     return &db->view;
 }
 
-int statedb_core_error(const struct statedb_view *view, const struct statedb_disk *base,
-                       char *error)
+int statedb_core_fail(const struct statedb_view *view, int rc)
 {
-    const int rc = rocks_error(&base->rocks, error, NULL);
     failed_read_note();
     if (view->batch && view->batch->rc == 0)
         view->batch->rc = rc;
@@ -157,7 +155,7 @@ static int get_from_base(const struct statedb_view *view, const struct statedb_d
         rocksdb_get_pinned_cf(base->rocks.db, base->reading, statedb_disk_family(base, cf),
                               key.ptr, key.size, &error);
     if (error)
-        return statedb_core_error(view, base, error);
+        return statedb_core_fail(view, rocks_error(&base->rocks, error, NULL));
     if (!found)
         return 0;
     size_t size = 0;
@@ -208,6 +206,8 @@ int statedb_get(const struct statedb_view *view, enum keyspace_cf cf, struct spa
 {
     struct statedb *db = view->db;
     strbuf_clear(ret_value);
+    if (FAULT("statedb.read"))
+        return statedb_core_fail(view, ERR_STORAGE);
     if (view->batch)
         return get_through_batch(view, cf, key, ret_value);
 

@@ -80,9 +80,8 @@ static inline bool statedb_core_is_beyond(const struct statedb *db, enum keyspac
     return last.size == 0 || span_compare(key, last) > 0;
 }
 
-/* Converts a read error of base to a code, also stored in the view's batch. Frees the text. */
-int statedb_core_error(const struct statedb_view *view, const struct statedb_disk *base,
-                       char *error);
+/* Notes a failed read for this thread and in the view's batch. Returns rc. */
+int statedb_core_fail(const struct statedb_view *view, int rc);
 
 /* Returns the current database and registers a reader, which must leave it. Any thread. */
 struct statedb_disk *statedb_core_enter(const struct statedb *db);

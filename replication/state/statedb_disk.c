@@ -66,25 +66,59 @@ static int load_applied(struct statedb_disk *base, struct strbuf *why)
     return 0;
 }
 
-/* Loads each family's highest key. Lookups of higher keys can then skip RocksDB. */
-static int load_last_keys(struct statedb_disk *base, struct strbuf *why)
+/* An iterator of RocksDB 7.8 that looks for range deletions loses the error of a file whose
+ * first block it cannot read. It skips the rest of that level, and reports success. */
+rocksdb_readoptions_t *statedb_disk_scan_options(const struct statedb_disk *base,
+                                                 enum keyspace_cf cf)
 {
-    for (int cf = 0; statedb_disk_has_family(base, (enum keyspace_cf)cf); cf++) {
-        rocksdb_iterator_t *it = rocksdb_create_iterator_cf(
-            base->rocks.db, base->reading, statedb_disk_family(base, (enum keyspace_cf)cf));
-        rocksdb_iter_seek_to_last(it);
-        if (rocksdb_iter_valid(it)) {
-            size_t size = 0;
-            const char *key = rocksdb_iter_key(it, &size);
-            strbuf_add(&base->last_keys[cf], span_of(key, size));
-        }
-        char *error = NULL;
-        rocksdb_iter_get_error(it, &error);
-        rocksdb_iter_destroy(it);
-        const int rc = rocks_error(&base->rocks, error, NULL);
+    rocksdb_readoptions_t *options = rocksdb_readoptions_create();
+    rocksdb_readoptions_set_ignore_range_deletions(options,
+                                                   !base->is_reduced || is_kept_by_witness[cf]);
+    return options;
+}
+
+/* Whether a range deletion covers this row, which a scan has found. */
+static bool is_hidden(const struct statedb_disk *base, enum keyspace_cf cf, struct span key)
+{
+    size_t size = 0;
+    char *error = NULL;
+    char *value = rocksdb_get_cf(base->rocks.db, base->reading, statedb_disk_family(base, cf),
+                                 key.ptr, key.size, &size, &error);
+    const bool is_missing = !value && !error;
+    rocksdb_free(value);
+    rocksdb_free(error);
+    return is_missing;
+}
+
+/* Loads the family's highest key. Lookups of higher keys can then skip RocksDB. Returns
+ * RocksDB's error text, or NULL. */
+static char *load_last_key(struct statedb_disk *base, enum keyspace_cf cf)
+{
+    rocksdb_readoptions_t *options = statedb_disk_scan_options(base, cf);
+    rocksdb_iterator_t *it =
+        rocksdb_create_iterator_cf(base->rocks.db, options, statedb_disk_family(base, cf));
+    rocksdb_iter_seek_to_last(it);
+    if (rocksdb_iter_valid(it)) {
+        struct span key;
+        key.ptr = rocksdb_iter_key(it, &key.size);
+        strbuf_add(&base->last_keys[cf], key);
+        base->is_reduced |= is_hidden(base, cf, key);
+    }
+    char *error = NULL;
+    rocksdb_iter_get_error(it, &error);
+    rocksdb_iter_destroy(it);
+    rocksdb_readoptions_destroy(options);
+    return error;
+}
+
+static int load_last_keys(struct statedb_disk *base, bool is_salvage, struct strbuf *why)
+{
+    for (enum keyspace_cf cf = 0; statedb_disk_has_family(base, cf); cf++) {
+        char *error = load_last_key(base, cf);
+        const int rc = rocks_error(is_salvage ? NULL : &base->rocks, error, NULL);
         if (rc == ERR_CORRUPT) { /* the other rows may be readable */
             strbuf_add_text(&base->last_keys[cf], behind_all);
-        } else if (rc < 0) {
+        } else if (rc < 0 && !is_salvage) {
             strbuf_printf(why, "%s cannot be read", base->path);
             return rc;
         }
@@ -124,8 +158,8 @@ static int open_base(const char *path, bool may_create, bool is_salvage,
     base->writing = rocksdb_writeoptions_create();
     base->reading = rocksdb_readoptions_create();
     rc = load_applied(base, why);
-    if (rc == 0 && !is_salvage)
-        rc = load_last_keys(base, why);
+    if (rc == 0)
+        rc = load_last_keys(base, is_salvage, why);
     if (rc < 0)
         return rc;
     *ret_base = STEAL(base);
@@ -156,6 +190,7 @@ int statedb_disk_reduce(struct statedb_disk *base)
                                            0, behind_all, strlen(behind_all));
         strbuf_clear(&base->last_keys[cf]);
     }
+    base->is_reduced = true;
     rocksdb_write(base->rocks.db, base->writing, batch, &error);
     rocksdb_writebatch_destroy(batch);
     if (!error) /* sync, or a power cut would restore the rows permanently */

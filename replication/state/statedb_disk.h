@@ -26,6 +26,7 @@ struct statedb_disk {
     char *damaged_why;  /* why that one is unusable */
     struct statedb_applied applied;             /* when it was opened */
     struct strbuf last_keys[KEYSPACE_CF_COUNT]; /* highest key on disk */
+    bool is_reduced;                            /* statedb_disk_reduce() hides rows in it */
     struct reader_count readers;                /* those that read without the statedb's lock */
 };
 
@@ -43,6 +44,11 @@ int statedb_disk_reduce(struct statedb_disk *base);
 
 /* The same for a checkpoint that is not open: removes the files of that data. */
 int statedb_disk_reduce_files(const char *path);
+
+/* Options for an iterator over the family, with which it reports every damaged file that it
+ * meets. The caller destroys them after the iterator. */
+rocksdb_readoptions_t *statedb_disk_scan_options(const struct statedb_disk *base,
+                                                 enum keyspace_cf cf);
 
 /* Appends the value of the applied row. */
 void statedb_disk_format_applied(const struct statedb_applied *applied, struct strbuf *row);

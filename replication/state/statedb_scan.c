@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "replication/state/statedb_scan.h"
 
+#include "base/sys/faults.h"
 #include "base/util/mem.h"
 #include "replication/log/store_metrics.h"
 #include "replication/state/statedb_core.h"
@@ -144,7 +145,7 @@ static void scan_check_iterator(struct statedb_scan *s)
     if (s->rc == 0)
         rocksdb_iter_get_error(s->it, &error);
     if (error)
-        s->rc = statedb_core_error(s->view, s->base, error);
+        s->rc = statedb_core_fail(s->view, rocks_error(&s->base->rocks, error, NULL));
 }
 
 static void scan_leave_database(struct statedb_scan *s)
@@ -167,7 +168,7 @@ static void scan_leave_database(struct statedb_scan *s)
 static void scan_open_iterator(struct statedb_scan *s)
 {
     store_metrics_count(STORE_METRICS_SEEK);
-    s->reading = rocksdb_readoptions_create();
+    s->reading = statedb_disk_scan_options(s->base, s->cf);
     if (s->lower.size)
         rocksdb_readoptions_set_iterate_lower_bound(s->reading, s->lower.data, s->lower.size);
     if (s->has_upper)
@@ -260,7 +261,7 @@ int statedb_scan_open(const struct statedb_view *view, enum keyspace_cf cf, stru
     s->reading = NULL;
     s->it = NULL;
     s->is_it_used = false;
-    s->rc = 0;
+    s->rc = FAULT("statedb.read") ? statedb_core_fail(view, ERR_STORAGE) : 0;
     strbuf_add(&s->lower, lower);
     strbuf_add(&s->upper, upper);
     scan_take_piece(s);

@@ -169,6 +169,13 @@ void rocksdb_readoptions_destroy(rocksdb_readoptions_t *options)
     free(options);
 }
 
+/* A range deletion here removes its rows at once. */
+void rocksdb_readoptions_set_ignore_range_deletions(rocksdb_readoptions_t *options,
+                                                    unsigned char is_ignored)
+{
+    (void)options, (void)is_ignored;
+}
+
 void rocksdb_readoptions_set_iterate_upper_bound(rocksdb_readoptions_t *options,
                                                  const char *key, size_t keylen)
 {

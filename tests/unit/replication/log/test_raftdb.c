@@ -3,6 +3,7 @@
 
 #include <dirent.h>
 #include <fcntl.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -11,6 +12,7 @@
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "replication/log/raftdb.h"
+#include "replication/log/rocks.h"
 #include "tests/support/tempdir.h"
 
 enum { ENTRIES = 200, PATH_SIZE = 512 };
@@ -358,9 +360,57 @@ static void a_torn_wal_file_may_reappear(void **state)
     raftdb_close(db);
 }
 
+/* Moves the new entries into a table file of their own, in the same level as the earlier ones.
+ */
+static void make_table(const struct fixture *f, char newest[PATH_SIZE])
+{
+    static const char *const families[] = {"default", "log", "meta"};
+    const struct rocks_config config = {.path = f->dir.path,
+                                        .families = families,
+                                        .family_count = COUNT_OF(families),
+                                        .write_buffer_size = 1 << 20};
+    struct rocks rocks;
+    struct strbuf why = {0};
+    assert_int_equal(rocks_open(&config, &rocks, &why), 0);
+    rocksdb_compact_range_cf(rocks.db, rocks.families[1], NULL, 0, NULL, 0);
+    const rocksdb_livefiles_t *live = rocksdb_livefiles(rocks.db);
+    const char *name = "";
+    for (int i = 0; i < rocksdb_livefiles_count(live); i++)
+        if (strcmp(rocksdb_livefiles_column_family_name(live, i), "log") == 0 &&
+            strcmp(rocksdb_livefiles_name(live, i), name) > 0)
+            name = rocksdb_livefiles_name(live, i);
+    (void)snprintf(newest, PATH_SIZE, "%s%s", f->dir.path, name);
+    rocksdb_livefiles_destroy(live);
+    rocks_close(&rocks);
+}
+
+static void a_table_with_a_damaged_start_does_not_shorten_the_log(void **state)
+{
+    const struct fixture *f = *state;
+    char table[PATH_SIZE];
+    uint64_t last;
+    struct raftdb_boot boot;
+    fill(f);
+    make_table(f, table);
+    struct raftdb *db = must_open(f);
+    append(db, ENTRIES + 1, 3, "acknowledged");
+    assert_int_equal(raftdb_batch_commit(db), 0);
+    raftdb_close(db);
+    make_table(f, table);
+
+    const int fd = open(table, O_WRONLY | O_CLOEXEC);
+    assert_int_equal(pwrite(fd, "\xff", 1, 0), 1);
+    (void)close(fd);
+    db = must_open(f);
+    assert_int_equal(load(db, &last, &boot), ERR_CORRUPT);
+    raftdb_close(db);
+}
+
 int main(void)
 {
-    struct CMUnitTest tests[COUNT_OF(damages) + 9] = {
+    struct CMUnitTest tests[COUNT_OF(damages) + 10] = {
+        cmocka_unit_test_setup_teardown(a_table_with_a_damaged_start_does_not_shorten_the_log,
+                                        log_setup, log_teardown),
         cmocka_unit_test_setup_teardown(reads_back_what_was_written, log_setup, log_teardown),
         cmocka_unit_test_setup_teardown(truncates_and_appends_in_one_write, log_setup,
                                         log_teardown),
@@ -375,8 +425,8 @@ int main(void)
          NULL},
     };
     for (size_t i = 0; i < COUNT_OF(damages); i++)
-        tests[9 + i] = (struct CMUnitTest){.name = damages[i].name,
-                                           .test_func = a_damaged_log_never_loads_as_complete,
-                                           .initial_state = UNCONST(&damages[i])};
+        tests[10 + i] = (struct CMUnitTest){.name = damages[i].name,
+                                            .test_func = a_damaged_log_never_loads_as_complete,
+                                            .initial_state = UNCONST(&damages[i])};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "base/sys/dir_tree.h"
 #include "base/sys/failed_read.h"
 #include "base/sys/prng.h"
 #include "base/util/cleanup.h"
@@ -237,6 +238,138 @@ static void the_salvage_refuses_a_state_that_ends_before_the_snapshot(void **sta
     strbuf_done(&why);
 }
 
+/* ---- Several files in one level ---------------------------------------------------------- */
+
+enum { FILES = 4 };
+
+/* As store_setup(), but each of FILES tables has a share of the rows. */
+static int level_setup(void **state)
+{
+    struct store *s = *state = mem_zeroed(1, sizeof(*s));
+    tempdir_make(&s->dir);
+    (void)snprintf(s->path, sizeof(s->path), "%s/statedb", s->dir.path);
+    store_open(s, s->path);
+    for (unsigned n = 0; n < FILES; n++) {
+        store_put(s, n * ROWS / FILES, (n + 1) * ROWS / FILES);
+        assert_int_equal(statedb_flush_all(s->db), 0);
+        rocksdb_compact_range_cf(s->db->base->rocks.db,
+                                 statedb_disk_family(s->db->base, KEYSPACE_USERS), NULL, 0,
+                                 NULL, 0);
+    }
+    return 0;
+}
+
+/* Makes the level's file with that number the store's table. */
+static void level_choose(struct store *s, unsigned number)
+{
+    struct strbuf first = {0};
+    const struct span wanted = user_key(&first, number * ROWS / FILES);
+    const rocksdb_livefiles_t *live = rocksdb_livefiles(s->db->base->rocks.db);
+    s->table_size = 0;
+    for (int i = 0; i < rocksdb_livefiles_count(live); i++) {
+        struct span key;
+        key.ptr = rocksdb_livefiles_smallestkey(live, i, &key.size);
+        if (!span_equal(key, wanted) || rocksdb_livefiles_level(live, i) == 0)
+            continue;
+        s->table_size = rocksdb_livefiles_size(live, i);
+        (void)snprintf(s->table, sizeof(s->table), "%s%s", s->path,
+                       rocksdb_livefiles_name(live, i));
+    }
+    assert_true(s->table_size > 0);
+    rocksdb_livefiles_destroy(live);
+    strbuf_done(&first);
+}
+
+/* Where the table's last value ends. Values are zeros, and tables of users are not compressed.
+ */
+static uint64_t last_row_offset(const struct store *s)
+{
+    static const char value[VALUE_SIZE];
+    CLEANUP(mem_release) char *bytes = mem_zeroed(1, s->table_size);
+    CLEANUP(cleanup_close) const int fd = open(s->table, O_RDONLY | O_CLOEXEC);
+    assert_int_equal(read(fd, bytes, s->table_size), s->table_size);
+    uint64_t at = s->table_size - sizeof(value);
+    while (memcmp(bytes + at, value, sizeof(value)) != 0)
+        at--;
+    return at + sizeof(value) - 1;
+}
+
+static void assert_scan_is_whole_or_fails(const struct store *s, bool is_reverse)
+{
+    struct statedb_scan *scan = NULL;
+    unsigned count = 0;
+    (void)statedb_scan_open(statedb_view(s->db), KEYSPACE_USERS, SPAN(""), SPAN_NONE,
+                            is_reverse, &scan);
+    while (statedb_scan_next(scan, NULL, NULL))
+        count++;
+    assert_int_equal(statedb_scan_close(scan), count == ROWS ? 0 : ERR_CORRUPT);
+}
+
+static void assert_salvage_reports_its_losses(struct store *s, unsigned readable)
+{
+    struct salvage_report report = {0};
+    struct strbuf why = {0};
+    (void)snprintf(s->copy, sizeof(s->copy), "%s/copy", s->dir.path);
+    assert_int_equal(salvage_copy(s->path, s->copy, 0, &report, &why), 0);
+    assert_in_range(report.row_count, readable, ROWS);
+    assert_int_equal(report.gap_count, report.row_count < ROWS);
+    assert_int_equal(dir_tree_remove(s->copy), 0);
+    strbuf_done(&report.gaps);
+}
+
+static void assert_no_loss_is_silent(struct store *s)
+{
+    CLEANUP(strbuf_done) struct strbuf why = {0};
+    unsigned readable = ROWS - (ROWS / FILES);
+    statedb_close(STEAL(s->db));
+    const int rc = statedb_open(s->path, false, &s->db, &why);
+    if (rc == 0) {
+        assert_scan_is_whole_or_fails(s, false);
+        assert_scan_is_whole_or_fails(s, true);
+        readable = count_readable(s);
+    } else {
+        assert_int_equal(rc, ERR_CORRUPT);
+    }
+    assert_salvage_reports_its_losses(s, readable);
+}
+
+static void damage_at_the_edges_of_a_file_hides_no_rows(void **state)
+{
+    struct store *s = *state;
+    for (unsigned number = 0; number < FILES; number++) {
+        level_choose(s, number);
+        /* The first and the last block of rows, the blocks after those, and the footer. */
+        const uint64_t rows_end = last_row_offset(s);
+        const uint64_t offsets[] = {0, rows_end, (rows_end + s->table_size) / 2,
+                                    s->table_size - 100, s->table_size - 1};
+        for (size_t i = 0; i < COUNT_OF(offsets); i++) {
+            store_flip(s, offsets[i]);
+            assert_no_loss_is_silent(s);
+            store_flip(s, offsets[i]);
+        }
+        store_open(s, s->path);
+    }
+}
+
+/* A witness hides the users' rows by a range deletion, which scans otherwise ignore. */
+static void hidden_rows_stay_hidden(void **state)
+{
+    struct store *s = *state;
+    struct salvage_report report = {0};
+    struct statedb_scan *scan = NULL;
+    struct strbuf why = {0};
+    assert_int_equal(statedb_disk_reduce(s->db->base), 0);
+    statedb_close(STEAL(s->db));
+    (void)snprintf(s->copy, sizeof(s->copy), "%s/copy", s->dir.path);
+    assert_int_equal(salvage_copy(s->path, s->copy, 0, &report, &why), 0);
+    assert_int_equal(report.row_count, 0);
+    store_open(s, s->path);
+    (void)statedb_scan_open(statedb_view(s->db), KEYSPACE_USERS, SPAN(""), SPAN_NONE, false,
+                            &scan);
+    assert_false(statedb_scan_next(scan, NULL, NULL));
+    assert_int_equal(statedb_scan_close(scan), 0);
+}
+
 #define STORE_TEST(name) cmocka_unit_test_setup_teardown(name, store_setup, store_teardown)
 
 int main(void)
@@ -247,6 +380,9 @@ int main(void)
         STORE_TEST(a_scrub_resumes_and_finds_the_damage),
         STORE_TEST(the_salvage_copies_every_readable_row),
         STORE_TEST(the_salvage_refuses_a_state_that_ends_before_the_snapshot),
-        STORE_TEST(the_salvage_reports_a_missing_table)};
+        STORE_TEST(the_salvage_reports_a_missing_table),
+        STORE_TEST(hidden_rows_stay_hidden),
+        cmocka_unit_test_setup_teardown(damage_at_the_edges_of_a_file_hides_no_rows,
+                                        level_setup, store_teardown)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
