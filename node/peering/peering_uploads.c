@@ -4,6 +4,7 @@
 #include <unistd.h>
 #include <uv.h>
 
+#include "base/sys/failed_read.h"
 #include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
@@ -282,9 +283,15 @@ static void uploads_check_file(const struct peering_uploads *uploads, struct rpc
     const struct statedb_view *view = uploads->calls->context->view;
     Peering__UploadedFileState state = PEERING__UPLOADED_FILE_STATE__INIT;
     READ_OWNED Store__UploadRow *row = NULL;
+    const uint64_t mark = failed_read_mark();
 
     if (file_store_is_id(span_text(asked->id)))
         (void)read_upload(view, span_text(asked->id), &row);
+    state.is_removed = !read_upload_is_served(read_upload_state_of(view, row));
+    if (failed_read_since(mark)) {
+        rpc_call_fail(call, RPC_STATUS_UNAVAILABLE, NULL, FAILED_READ_TEXT);
+        return;
+    }
     /* A component's file has a row only once it is removed. */
     const bool is_removed_here =
         row && row->removal && row->removal->cause == STORE__UPLOAD_REMOVAL__CAUSE__COMMAND;
@@ -292,7 +299,6 @@ static void uploads_check_file(const struct peering_uploads *uploads, struct rpc
         rpc_call_fail(call, RPC_STATUS_NOT_FOUND, NULL, "there is no record of this upload");
         return;
     }
-    state.is_removed = !read_upload_is_served(read_upload_state_of(view, row));
     state.is_withheld = uploads_is_lax(uploads, call, false);
     rpc_call_finish(call, &state.base);
 }

@@ -179,12 +179,14 @@ static bool select_is_denied(struct select_job *job, struct span user,
     const struct read_privacy_query query = {job->view, user, from, READ_PRIVACY_MESSAGE, NULL};
     Store__PrivacyLists *lists = NULL;
 
-    if (!read_privacy_is_stored(job->view, user) ||
-        read_privacy(job->view, user, &job->arena, &lists) != 1)
+    if (!read_privacy_is_stored(job->view, user))
         return false;
+    const int rc = read_privacy(job->view, user, &job->arena, &lists);
+    if (rc != 1)
+        return rc < 0;
     return read_privacy_denies(
                lists, l ? read_privacy_active(lists, span_of(l->id, SESSION_ID_SIZE)) : NULL,
-               &query) == 1;
+               &query) != 0;
 }
 
 static void select_for_message(struct select_job *job, struct span user)

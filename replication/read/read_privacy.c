@@ -214,7 +214,7 @@ static int privacy_read_counters(const struct statedb_view *view, struct span us
 bool read_privacy_is_stored(const struct statedb_view *view, struct span user)
 {
     bool has_blocks = false;
-    return privacy_read_counters(view, user, &has_blocks) == 1;
+    return privacy_read_counters(view, user, &has_blocks) != 0;
 }
 
 int read_privacy_blocks(const struct statedb_view *view, struct span user,

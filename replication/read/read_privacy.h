@@ -47,6 +47,7 @@ struct read_privacy_query {
  * the block rows. */
 int read_privacy(const struct statedb_view *view, struct span user, struct arena *arena,
                  Store__PrivacyLists **ret_lists);
+/* Also true after a failed read. */
 bool read_privacy_is_stored(const struct statedb_view *view, struct span user);
 
 /* NULL if there is no such list. */

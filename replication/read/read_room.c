@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "replication/read/read_room.h"
 
+#include "base/sys/failed_read.h"
 #include "base/util/arena.h"
 #include "base/util/cleanup.h"
 #include "base/util/decimal.h"
@@ -224,8 +225,8 @@ bool read_room_is_listed_for(const struct statedb_view *view, struct span room,
            (row->n_teams > 0 && read_room_has_team_of(view, room, user));
 }
 
-Store__RoomAffiliation read_room_affiliation(const struct statedb_view *view, struct span room,
-                                             struct span user)
+static Store__RoomAffiliation room_find_affiliation(const struct statedb_view *view,
+                                                    struct span room, struct span user)
 {
     Store__RoomMemberRow *row = NULL;
     const bool is_own = read_room_member(view, room, user, &row) == 1;
@@ -240,6 +241,15 @@ Store__RoomAffiliation read_room_affiliation(const struct statedb_view *view, st
                       read_node_has_level(view, LEVEL_ROOM_DOMAINS))
                ? affiliation
                : STORE__ROOM_AFFILIATION__AFFILIATION_NONE;
+}
+
+Store__RoomAffiliation read_room_affiliation(const struct statedb_view *view, struct span room,
+                                             struct span user)
+{
+    const uint64_t mark = failed_read_mark();
+    const Store__RoomAffiliation found = room_find_affiliation(view, room, user);
+
+    return failed_read_since(mark) ? STORE__ROOM_AFFILIATION__AFFILIATION_OUTCAST : found;
 }
 
 struct read_room_members read_room_members_open(const struct statedb_view *view,

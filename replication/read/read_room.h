@@ -112,7 +112,7 @@ int read_room_member(const struct statedb_view *view, struct span room, struct s
 /* Whether one of the user's teams is a member of the room. */
 bool read_room_has_team_of(const struct statedb_view *view, struct span room, struct span user);
 /* The user's own affiliation; or else membership by a team; or else that of the user's domain
- * (XEP-0045, 9.2). */
+ * (XEP-0045, 9.2). OUTCAST after a failed read. */
 Store__RoomAffiliation read_room_affiliation(const struct statedb_view *view, struct span room,
                                              struct span user);
 /* A domain can be banned or be a member, but has no privileges. */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "replication/read/read_upload.h"
 
+#include "base/sys/failed_read.h"
 #include "base/util/cleanup.h"
 #include "replication/read/read.h"
 #include "replication/read/read_address.h"
@@ -77,8 +78,8 @@ static bool upload_is_hidden(const struct statedb_view *view, const Store__Uploa
            (m->room || !upload_is_shown_at(view, m->from, row->message, true));
 }
 
-enum read_upload_state read_upload_state_of(const struct statedb_view *view,
-                                            const Store__UploadRow *row)
+static enum read_upload_state upload_find_state(const struct statedb_view *view,
+                                                const Store__UploadRow *row)
 {
     CLEANUP(strbuf_done) struct strbuf key = {0};
     READ_OWNED Store__UploaderRow *uploader = NULL;
@@ -100,12 +101,21 @@ enum read_upload_state read_upload_state_of(const struct statedb_view *view,
     return is_revoked ? READ_UPLOAD_REVOKED : READ_UPLOAD_VALID;
 }
 
+enum read_upload_state read_upload_state_of(const struct statedb_view *view,
+                                            const Store__UploadRow *row)
+{
+    const uint64_t mark = failed_read_mark();
+    const enum read_upload_state state = upload_find_state(view, row);
+
+    return failed_read_since(mark) ? READ_UPLOAD_HIDDEN : state;
+}
+
 enum read_upload_state read_upload_state(const struct statedb_view *view, struct span id)
 {
     READ_OWNED Store__UploadRow *row = NULL;
 
-    (void)read_upload(view, id, &row);
-    return read_upload_state_of(view, row);
+    return read_upload(view, id, &row) < 0 ? READ_UPLOAD_HIDDEN
+                                           : read_upload_state_of(view, row);
 }
 
 uint64_t read_upload_erasure(const struct statedb_view *view)

@@ -23,7 +23,7 @@ struct statedb_view;
 enum read_upload_state {
     READ_UPLOAD_VALID,
     READ_UPLOAD_REVOKED, /* the user was disabled or removed; the file is served */
-    READ_UPLOAD_HIDDEN,  /* not served while its message is hidden */
+    READ_UPLOAD_HIDDEN,  /* not served while its message is hidden, or cannot be read */
     READ_UPLOAD_REMOVED, /* not served, but it can be restored */
     READ_UPLOAD_ERASED,  /* not served, and deleted unless a hold keeps it */
 };

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/sys/failed_read.h"
 #include "base/util/cleanup.h"
 #include "base/util/mem.h"
 #include "proto/rpc/rpc_message.h"
@@ -191,7 +192,10 @@ static int wall_user_labels(const struct statedb_view *view, struct span user,
 
 int read_wall_user_labels(const struct statedb_view *view, struct span user, struct strbuf *out)
 {
-    return wall_user_labels(view, user, true, out);
+    const uint64_t mark = failed_read_mark();
+    const int rc = wall_user_labels(view, user, true, out);
+
+    return failed_read_since(mark) ? ERR_STORAGE : rc;
 }
 
 /* ---- Addresses -------------------------------------------------------------------------- */
@@ -221,19 +225,17 @@ static struct span wall_parent(struct span domain)
 }
 
 /* Returns whether the result holds until a row of the walls is written. An outside domain may
- * become the cluster's without that. */
+ * become the cluster's without that. The caller checks for failed reads. */
 static bool wall_look_up(const struct statedb_view *view, struct span bare,
                          struct read_wall_sides *ret_sides)
 {
     CLEANUP(arena_done) struct arena arena = {0};
     CLEANUP(strbuf_done) struct strbuf labels = {0};
-    const int rc = wall_user_labels(view, bare, false, &labels);
 
+    (void)wall_user_labels(view, bare, false, &labels);
     *ret_sides = read_wall_label_sides(view, strbuf_span(&labels));
-    if (rc < 0)
-        memset(ret_sides, UINT8_MAX, sizeof(*ret_sides));
-    if (rc < 0 || labels.size > 0)
-        return rc >= 0;
+    if (labels.size > 0)
+        return true;
     const Store__WallHeadRow *head = read_wall_head(view, &arena);
     if (!head || !head->has_domains || !read_wall_is_outside(view, bare))
         return true;
@@ -335,7 +337,13 @@ static struct read_wall_sides wall_sides(const struct statedb_view *view, struct
             sides = *kept;
         rwlock_leave(&cache->lock);
     }
-    if (!kept && wall_look_up(view, bare, &sides) && cache)
+    if (kept)
+        return sides;
+    const uint64_t mark = failed_read_mark();
+    const bool is_lasting = wall_look_up(view, bare, &sides);
+    if (failed_read_since(mark))
+        memset(&sides, UINT8_MAX, sizeof(sides));
+    else if (is_lasting && cache)
         wall_remember(cache, version, bare, &sides);
     return sides;
 }

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/sys/failed_read.h"
 #include "base/util/cleanup.h"
 #include "replication/read/read.h"
 #include "replication/read/read_room.h"
@@ -160,8 +161,8 @@ void read_wall_room_decide(const struct read_wall_room *room,
     wall_room_add_result(&v, sides);
 }
 
-uint64_t read_wall_room_excludes(const struct statedb_view *view, struct span room,
-                                 struct span address)
+static uint64_t wall_room_excluded_since(const struct statedb_view *view, struct span room,
+                                         struct span address)
 {
     CLEANUP(arena_done) struct arena arena = {0};
     const struct read_wall_sides person = read_wall_sides(view, address);
@@ -183,6 +184,15 @@ uint64_t read_wall_room_excludes(const struct statedb_view *view, struct span ro
             since_us = MIN(since_us, slot->since_us);
     }
     return since_us == UINT64_MAX ? 1 : MAX(since_us, 1); /* the wall may just have ended */
+}
+
+uint64_t read_wall_room_excludes(const struct statedb_view *view, struct span room,
+                                 struct span address)
+{
+    const uint64_t mark = failed_read_mark();
+    const uint64_t since_us = wall_room_excluded_since(view, room, address);
+
+    return failed_read_since(mark) ? 1 : since_us;
 }
 
 bool read_wall_room_hides(const struct statedb_view *view, struct span room,

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/services/credential/credential_policy.h"
 
+#include "base/sys/failed_read.h"
 #include "base/util/cleanup.h"
 #include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/edge/edge_policy.h"
@@ -57,11 +58,15 @@ static bool policy_needs_sso(const struct statedb_view *view, struct credential_
 struct credential_policy_refusal credential_policy_check(const struct statedb_view *view,
                                                          struct credential_policy_use use)
 {
+    const uint64_t mark = failed_read_mark();
     const char *text = policy_general_refusal(view, use);
+    const bool needs_sso = !text && policy_needs_sso(view, use);
 
+    if (failed_read_since(mark))
+        return (struct credential_policy_refusal){LOGIN_REASON_UNAVAILABLE, FAILED_READ_TEXT};
     if (text)
         return (struct credential_policy_refusal){LOGIN_REASON_NOT_ALLOWED, text};
-    if (policy_needs_sso(view, use))
+    if (needs_sso)
         return (struct credential_policy_refusal){LOGIN_REASON_SSO_ONLY,
                                                   "This account must use single sign-on"};
     return (struct credential_policy_refusal){LOGIN_REASON_NONE, NULL};
@@ -72,5 +77,6 @@ bool credential_policy_keeps_password_login(const struct statedb_view *view, str
     CLEANUP(arena_done) struct arena arena = {0};
     const struct credential_policy_use use = {CREDENTIAL_PASSWORD_TOKEN,
                                               .account = arena_text(&arena, user)};
-    return !policy_needs_sso(view, use);
+    const uint64_t mark = failed_read_mark();
+    return !policy_needs_sso(view, use) && !failed_read_since(mark);
 }

@@ -3,8 +3,10 @@
 
 #include <stdio.h>
 
+#include "base/sys/failed_read.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
+#include "base/util/err.h"
 #include "cluster/services/grant/grant_revocation.h"
 #include "replication/read/read.h"
 #include "replication/read/read_device_password.h"
@@ -60,7 +62,7 @@ static enum grant_state grant_compare(const struct grant *grant, const Store__Us
                                                                              : GRANT_VALID;
 }
 
-int grant_check(const struct statedb_view *view, const struct grant *grant)
+static int grant_find_state(const struct statedb_view *view, const struct grant *grant)
 {
     if (grant->user.size) {
         READ_OWNED Store__UserRow *account = NULL;
@@ -77,6 +79,14 @@ int grant_check(const struct statedb_view *view, const struct grant *grant)
     if (rc < 0)
         return rc;
     return rc ? GRANT_REVOKED : GRANT_VALID;
+}
+
+int grant_check(const struct statedb_view *view, const struct grant *grant)
+{
+    const uint64_t mark = failed_read_mark();
+    const int state = grant_find_state(view, grant);
+
+    return state >= 0 && failed_read_since(mark) ? ERR_STORAGE : state;
 }
 
 bool grant_has_ended(const struct statedb_view *view, uint64_t applied_index,

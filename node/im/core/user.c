@@ -93,6 +93,7 @@ int user_refresh_blocks(struct user *u)
         }
         free(hashmap_set(&u->blocks, it.address, mem_text(it.address.ptr, it.address.size)));
     }
+    u->has_failed_read = rc < 0;
     return rc;
 }
 
@@ -104,7 +105,8 @@ int user_refresh(struct user *u)
     contact_table_done(&u->roster);
     const int rc =
         read_roster_subscriptions(im_view(u->worker->im), user_name(u), user_load_contact, u);
-    return rc < 0 ? rc : user_refresh_blocks(u);
+    const int blocks_rc = user_refresh_blocks(u);
+    return rc < 0 ? rc : blocks_rc;
 }
 
 static int user_load(struct user *u)
@@ -325,6 +327,10 @@ bool user_session_blocks(struct user *u, const struct live_session *l,
     if (!u->is_loaded && u->subscribers && !subscribers_has_blocks(u->subscribers))
         return false;
     user_load_for_turn(u);
+    /* Presence and replies would show the user to somebody who is blocked. */
+    if (u->has_failed_read && (kind == READ_PRIVACY_PRESENCE_OUT || kind == READ_PRIVACY_IQ) &&
+        !span_equal(im_bare(address), user_name(u)))
+        return true;
     if (hashmap_count(&u->blocks) == 0)
         return user_filters(u, l, kind, address);
     /* XEP-0191: user@domain/resource, user@domain, domain/resource, domain. */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/im/presence/lamp_policy.h"
 
+#include "base/sys/failed_read.h"
 #include "base/util/arena.h"
 #include "base/util/cleanup.h"
 #include "base/util/hashmap.h"
@@ -27,6 +28,7 @@ bool lamp_policy_line_blocks(const struct statedb_view *view, struct span user,
                              struct span number, struct span subscriber)
 {
     CLEANUP(arena_done) struct arena arena = {0};
+    const uint64_t mark = failed_read_mark();
     const struct phone_line_list lines = phone_line_by_user(view, user, &arena);
     for (size_t i = 0; i < lines.count; i++) {
         const Admin__Line *line = lines.at[i];
@@ -36,5 +38,6 @@ bool lamp_policy_line_blocks(const struct statedb_view *view, struct span user,
                                     subscriber) == 1)
                 return true;
     }
-    return read_privacy_blocks(view, user, READ_PRIVACY_PRESENCE_OUT, subscriber) == 1;
+    return read_privacy_blocks(view, user, READ_PRIVACY_PRESENCE_OUT, subscriber) == 1 ||
+           failed_read_since(mark);
 }

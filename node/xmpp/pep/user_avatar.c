@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/xmpp/pep/user_avatar.h"
 
+#include "base/sys/failed_read.h"
 #include "base/util/arena.h"
 #include "base/util/cleanup.h"
 #include "base/util/mem.h"
@@ -131,8 +132,11 @@ static const char *avatar_own_hash(struct xmpp_session *f, bool is_photo, struct
     struct avatar avatar = {0};
     if (version == f->avatar_version)
         return f->avatar_hash;
+    const uint64_t mark = failed_read_mark();
     const enum user_avatar found =
         avatar_find(view, span_text(f->user), is_photo, arena, &avatar);
+    if (failed_read_since(mark))
+        return NULL;
     const struct span hash = found == USER_AVATAR_THERE ? avatar.id : SPAN("");
     free(f->avatar_hash);
     f->avatar_hash = found == USER_AVATAR_NEVER ? NULL : mem_text(hash.ptr, hash.size);

@@ -3,6 +3,7 @@
 
 #include <openssl/crypto.h>
 
+#include "base/sys/failed_read.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "cluster/services/config/cluster_settings.h"
@@ -106,10 +107,16 @@ bool upload_access_check(struct c2s *c, struct http_exchange *x,
         upload_reply(x, 403, strbuf_span(&text));
         return false;
     }
+    const uint64_t mark = failed_read_mark();
     (void)read_upload(view, access.id, &row);
+    const bool is_served = read_upload_is_served(read_upload_state_of(view, row));
+    if (failed_read_since(mark)) {
+        upload_reply(x, 503, SPAN(FAILED_READ_TEXT "\n"));
+        return false;
+    }
     access.is_foreign = !read_upload_is_own(row);
     access.is_erased_by_peer = access.is_foreign && row && row->account[0] && !row->removal;
-    if (!access.is_erased_by_peer && !read_upload_is_served(read_upload_state_of(view, row))) {
+    if (!access.is_erased_by_peer && !is_served) {
         upload_reply(x, 404, SPAN("There is no such file.\n"));
         return false;
     }

@@ -3,6 +3,7 @@
 #include "tests/support/roomcase.h"
 
 #include "replication/read/read_upload.h"
+#include "tests/support/failing_reads.h"
 
 #define ID   "0123456789abcdef0123456789abcdef"
 #define LINK "<body>https://upload.demo.example/upload/" ID "/a.txt</body>"
@@ -72,6 +73,11 @@ static void expect(enum read_upload_state state)
         waiting += span_is(it.id, ID);
     assert_int_equal(waiting, state == READ_UPLOAD_REMOVED);
     assert_int_equal(read_upload_erasure(store_view(s)) != 0, state == READ_UPLOAD_ERASED);
+    /* A failed read neither serves a removed file nor erases a kept one. */
+    FAILING_READS_EACH (nth) {
+        const enum read_upload_state found = read_upload_state(store_view(s), SPAN(ID));
+        assert_true(found == state || found == READ_UPLOAD_HIDDEN);
+    }
 }
 
 static void a_removed_file_waits_for_the_grace_period(void **state)

@@ -4,6 +4,7 @@
 #include "tests/support/roomcase.h"
 
 #include "replication/read/read_wall_room.h"
+#include "tests/support/failing_reads.h"
 #include "tests/support/store_peer.h"
 
 #define DONE STORE__RESULT__OUTCOME__DONE
@@ -174,6 +175,46 @@ static void an_empty_room_keeps_its_side(void **state)
     assert_string_equal(act('b', ROOMCASE_SHOW, "Bo", ""), "walled");
 }
 
+static void a_failed_read_opens_no_wall(void **state)
+{
+    (void)state;
+    create_empty_room(STORE_ALICE);
+    (void)add("w", "red", "blue");
+    (void)add("outside", "red", "partner.example");
+    FAILING_READS_EACH (nth)
+        assert_true(separates("a@partner.example", STORE_ALICE));
+    FAILING_READS_EACH (nth)
+        assert_true(separates(STORE_BOB, STORE_ALICE));
+    FAILING_READS_EACH (nth)
+        assert_true(excludes(STORE_BOB));
+}
+
+static void a_failed_read_leaves_no_wall_in_the_cache(void **state)
+{
+    (void)state;
+    (void)add("w", "red", "blue");
+    FAILING_READS_EACH (nth)
+        (void)read_wall_sides(store_view(s), SPAN(STORE_CAROL));
+    assert_false(separates(STORE_CAROL, STORE_ALICE));
+    FAILING_READS_EACH (nth)
+        (void)read_wall_sides(store_view(s), SPAN(STORE_ALICE));
+    assert_false(separates(STORE_ALICE, STORE_CAROL));
+    assert_memory_equal(read_wall_sides(store_view(s), SPAN(STORE_ALICE)).bits,
+                        read_wall_team_sides(store_view(s), "red").bits,
+                        sizeof(struct read_wall_sides));
+}
+
+static void a_failed_read_lifts_no_ban(void **state)
+{
+    (void)state;
+    assert_string_equal(act('a', ROOMCASE_SHOW, "Al", ""), "");
+    assert_string_equal(act('a', ROOMCASE_AFFILIATE, STORE_BOB, "O"), "");
+    FAILING_READS_EACH (nth)
+        assert_int_equal(
+            read_room_affiliation(store_view(s), SPAN(ROOMCASE_TEA), SPAN(STORE_BOB)),
+            STORE__ROOM_AFFILIATION__AFFILIATION_OUTCAST);
+}
+
 static void a_room_keeps_the_side_that_its_absent_owner_joins(void **state)
 {
     (void)state;
@@ -275,6 +316,9 @@ int main(void)
         WALL_TEST(the_sides_follow_teams_renames_and_merges),
         WALL_TEST(domains_cover_only_outside_addresses),
         WALL_TEST(a_room_goes_to_its_owner_before_its_earliest_member),
+        WALL_TEST(a_failed_read_opens_no_wall),
+        WALL_TEST(a_failed_read_leaves_no_wall_in_the_cache),
+        WALL_TEST(a_failed_read_lifts_no_ban),
         WALL_TEST(an_empty_room_keeps_its_side),
         WALL_TEST(a_room_keeps_the_side_that_its_absent_owner_joins),
         WALL_TEST(a_room_keeps_the_side_of_a_new_member),

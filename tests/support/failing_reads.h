@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Makes each read of the state fail in turn. */
+#pragma once
+
+#include "base/sys/faults.h"
+
+static inline bool failing_reads_arm(uint64_t nth)
+{
+    const bool has_failed = faults_passed("statedb.read") >= nth - 1;
+
+    faults_reset();
+    return has_failed && faults_arm("statedb.read", nth, 1) == 0;
+}
+
+/* In the loop's nth round, the nth read fails. In its last round, none does. */
+#define FAILING_READS_EACH(nth) for (uint64_t nth = 1; failing_reads_arm(nth); (nth)++)
