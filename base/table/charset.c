@@ -1,19 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "base/table/charset.h"
 
-#include <ctype.h>
 #include <errno.h>
 #include <iconv.h>
 #include <strings.h>
 
-#include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/utf8.h"
-
-enum {
-    CHARSET_SAMPLE_MAX = 12,         /* bytes shown in an error message */
-    CHARSET_WESTERN_LETTERS_MAX = 3, /* non-ASCII letters in a row */
-};
 
 static const struct charset_signature {
     struct span prefix;
@@ -71,91 +64,27 @@ static int charset_decode(struct span bytes, const char *encoding, struct strbuf
     }
     const int rc = charset_convert(bytes, encoding, out);
     if (rc == ERR_NOT_FOUND)
-        strbuf_printf(why, "unknown encoding \"%.40s\"; `iconv -l` lists the names", encoding);
+        strbuf_printf(why, "unknown encoding \"%.40s\" (`iconv -l` lists the names)", encoding);
     else if (rc < 0)
         strbuf_printf(why, "line %zu is not valid %.40s",
                       charset_line_at(strbuf_span(out), out->size), encoding);
     return rc < 0 ? ERR_INVALID : 0;
 }
 
-/* UTF-16 without a byte order mark: the high bytes of ASCII characters are NUL. */
-static const char *charset_guess_utf16(struct span bytes)
+/* The number of the first line that is not UTF-8 text, or 0. A NUL in the first character is
+ * valid UTF-8, but it is what UTF-16 without a byte order mark has. */
+static size_t charset_first_bad_line(struct span bytes)
 {
-    const struct span start = span_first(bytes, 256);
-    size_t nuls[2] = {0};
-    for (size_t i = 0; i < start.size; i++)
-        nuls[i % 2] += start.ptr[i] == '\0';
-    if (bytes.size % 2 != 0 || (nuls[0] + nuls[1]) * 4 <= start.size)
-        return NULL;
-    return nuls[1] > nuls[0] ? "UTF-16LE" : "UTF-16BE";
-}
-
-/* The next run of non-ASCII bytes from *position on; empty at the end. */
-static struct span charset_next_run(struct span bytes, size_t *position)
-{
-    while (*position < bytes.size && (uint8_t)bytes.ptr[*position] < 0x80)
-        ++*position;
-    const size_t start = *position;
-    while (*position < bytes.size && (uint8_t)bytes.ptr[*position] >= 0x80)
-        ++*position;
-    return span_of(bytes.ptr + start, *position - start);
-}
-
-/* Whether every run is one or two Western letters or signs that touch an ASCII word. */
-static bool charset_is_western(struct span bytes)
-{
-    static const char signs[] = "\x80\x8a\x8c\x8e\x92\x96\x9a\x9c\x9e\xa0\xa7\xb0";
-    size_t end = 0;
-    for (struct span run; (run = charset_next_run(bytes, &end)).size > 0;) {
-        const size_t start = end - run.size;
-        const bool is_in_word = (start > 0 && isalnum((uint8_t)bytes.ptr[start - 1])) ||
-                                (end < bytes.size && isalpha((uint8_t)bytes.ptr[end]));
-        if (run.size > 2 || utf8_is_valid(run) || (run.size == 2 && !is_in_word))
-            return false;
-        for (size_t i = 0; i < run.size; i++)
-            if ((uint8_t)run.ptr[i] < 0xc0 && !strchr(signs, run.ptr[i]))
-                return false;
+    const struct span start = span_first(bytes, 2);
+    if (span_index(start, '\0') < start.size)
+        return 1;
+    for (size_t line = 1; bytes.size > 0; line++) {
+        const size_t end = span_index(bytes, '\n');
+        if (!utf8_is_valid(span_first(bytes, end)))
+            return line;
+        bytes = span_from(bytes, end + 1);
     }
-    return true;
-}
-
-bool charset_may_be_western(struct span bytes)
-{
-    size_t end = 0, valid_count = 0, invalid_count = 0;
-    for (struct span run; (run = charset_next_run(bytes, &end)).size > 0;) {
-        size_t letter_count = 0;
-        for (size_t i = 0; i < run.size; i++)
-            letter_count += (uint8_t)run.ptr[i] >= 0xc0;
-        if (letter_count > CHARSET_WESTERN_LETTERS_MAX)
-            return false;
-        ++*(utf8_is_valid(run) ? &valid_count : &invalid_count);
-    }
-    return invalid_count > valid_count; /* a letter and a quotation mark can be valid UTF-8 */
-}
-
-static void charset_explain(struct span bytes, struct strbuf *why)
-{
-    static const char *const code_pages[] = {"CP949",  "CP932",  "GBK",   "BIG5",
-                                             "CP1250", "CP1251", "CP1252"};
-    size_t end = 0;
-    struct span run;
-    do
-        run = charset_next_run(bytes, &end);
-    while (run.size > 0 && utf8_is_valid(run));
-    strbuf_printf(why,
-                  "line %zu is not UTF-8 and the encoding cannot be determined; save the file "
-                  "as UTF-8 or pass --encoding",
-                  charset_line_at(bytes, end));
-    const char *lead = ". The text reads as ";
-    for (size_t i = 0; i < COUNT_OF(code_pages); i++) {
-        CLEANUP(strbuf_wipe) struct strbuf text = {0};
-        if (charset_convert(bytes, code_pages[i], &text) < 0)
-            continue;
-        strbuf_clear(&text);
-        (void)charset_convert(span_first(run, CHARSET_SAMPLE_MAX), code_pages[i], &text);
-        strbuf_printf(why, "%s\"%s\" in %s", lead, strbuf_span(&text).ptr, code_pages[i]);
-        lead = ", ";
-    }
+    return 0;
 }
 
 int charset_to_utf8(struct span bytes, const char *encoding, struct strbuf *out,
@@ -167,17 +96,12 @@ int charset_to_utf8(struct span bytes, const char *encoding, struct strbuf *out,
             continue;
         if (s->encoding)
             return charset_decode(span_from(bytes, s->prefix.size), s->encoding, out, why);
-        strbuf_printf(why, "the file is %s, not text; save it as CSV", s->format);
+        strbuf_printf(why, "it is %s, not text", s->format);
         return ERR_INVALID;
     }
-    if (!encoding)
-        encoding = charset_guess_utf16(bytes);
-    if (!encoding && utf8_is_valid(bytes))
-        encoding = "UTF-8";
-    if (encoding)
-        return charset_decode(bytes, encoding, out, why);
-    if (charset_is_western(bytes))
-        return charset_decode(bytes, "CP1252", out, why) < 0 ? ERR_INVALID : 1;
-    charset_explain(bytes, why);
+    const size_t bad_line = encoding ? 0 : charset_first_bad_line(bytes);
+    if (bad_line == 0)
+        return charset_decode(bytes, encoding ? encoding : "UTF-8", out, why);
+    strbuf_printf(why, "line %zu is not UTF-8", bad_line);
     return ERR_INVALID;
 }

@@ -25,6 +25,11 @@ static const char table_common_headers[] =
 static const char table_plain_words[] =
     "user|password|pass|pwd|passwd|login|account|name|mail|email|phone|title|cn|sn|dn";
 
+/* What spreadsheets, in several languages, write in front of a row of sums. */
+static const char table_sum_labels[] =
+    "total|totals|grand total|subtotal|sum|summe|gesamt|ergebnis|gesamtergebnis|somme|totale|"
+    "totaal|suma|summa|toplam|razem|Итого|합계|총합계|合計|集計|合计|总计";
+
 static struct span table_skip_punctuation(struct span text)
 {
     while (text.size > 0 && (uint8_t)text.ptr[0] < 0x80 && !isalnum((uint8_t)text.ptr[0]))
@@ -217,20 +222,17 @@ static int table_map_positions(struct table_reader *t)
     return ERR_INVALID;
 }
 
-/* Appends to the text. The first bytes that are not ASCII decide the encoding. */
+/* Appends to the text. */
 static int table_decode(struct table_reader *t, struct span bytes)
 {
     const int rc = charset_to_utf8(bytes, t->encoding, &t->text, &t->error);
-    if (rc < 0)
+    if (rc < 0) {
+        strbuf_add_text(&t->error, "; save the file as CSV UTF-8, or name its encoding with "
+                                   "--encoding, such as CP1252");
         return rc;
-    if (rc == 1)
-        t->warning = "the file is not UTF-8 and was read as Windows-1252; --encoding selects "
-                     "another encoding";
-    if (span_has_prefix(bytes, SPAN("\xef\xbb\xbf")))
+    }
+    if (span_has_prefix(bytes, SPAN("\xef\xbb\xbf"))) /* for the later pieces */
         t->encoding = "UTF-8";
-    for (size_t i = 0; !t->encoding && i < bytes.size; i++)
-        if (bytes.ptr[i] & 0x80)
-            t->encoding = rc == 1 ? "CP1252" : "UTF-8";
     if (t->text.size > 0 && t->text.data[t->text.size - 1] == '\x1a') /* DOS end of file */
         t->text.size--;
     return 0;
@@ -322,6 +324,33 @@ static const char *table_cell_fault(const struct table_column *column, struct sp
     return NULL;
 }
 
+static bool table_is_number(struct span cell)
+{
+    for (size_t i = 0; i < cell.size; i++)
+        if (!isdigit((uint8_t)cell.ptr[i]) && (i == 0 || !strchr(".,' ", cell.ptr[i])))
+            return false;
+    return true;
+}
+
+/* A label such as "Total", and otherwise only numbers, none of them in a required column. */
+static bool table_is_sum_row(const struct table_reader *t, size_t width)
+{
+    size_t label_count = 0, number_count = 0;
+    for (size_t i = 0; i < width; i++) {
+        const struct span field = t->csv.fields[i];
+        const int column = t->column_of[i];
+        if (field.size == 0)
+            continue;
+        if (table_is_number(field) && (column < 0 || !t->layout->columns[column].is_required))
+            number_count++;
+        else if (table_list_rank(table_sum_labels, field))
+            label_count++;
+        else
+            return false;
+    }
+    return label_count == 1 && number_count > 0;
+}
+
 static int table_take_row(struct table_reader *t)
 {
     const size_t width = table_width(&t->csv);
@@ -338,6 +367,10 @@ static int table_take_row(struct table_reader *t)
     }
     if (t->csv.field_count == 1 && t->field_count > 1) { /* a footer, or another separator */
         strbuf_printf(&t->error, "the line has one cell instead of %zu", t->field_count);
+        return ERR_INVALID;
+    }
+    if (table_is_sum_row(t, width)) {
+        strbuf_add_text(&t->error, "the line is a row of sums; delete it");
         return ERR_INVALID;
     }
     for (size_t i = t->csv.field_count; t->layout->needs_every_cell && i < t->field_count; i++)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Reads a table from a text file as administrators and spreadsheets save it.
  *
- * The encoding (charset.h), the separator (comma, semicolon, tab or bar) and the header are
+ * The separator (comma, semicolon, tab or bar) and the header are
  * determined before the first row is returned. Columns are matched by name,
  * ignoring case, blanks and punctuation. Title lines above the header, empty rows, empty
  * trailing cells and repeated headers are skipped. No I/O; any thread. */
@@ -35,7 +35,6 @@ struct table_reader {
     bool has_column[TABLE_READER_COLUMNS_MAX];
     struct strbuf ignored; /* headers that match no column, each followed by '\n' */
     size_t header_line;    /* 0: no header */
-    const char *warning;   /* a sentence, or NULL */
     /* After table_reader_next(). */
     size_t line;
     struct span cells[TABLE_READER_COLUMNS_MAX]; /* by column; valid UTF-8 without NUL */
@@ -45,12 +44,12 @@ struct table_reader {
     const struct table_layout *layout;
     struct strbuf text;
     struct csv_reader csv;
-    const char *encoding; /* NULL: only ASCII so far */
+    const char *encoding; /* NULL: none is declared */
     size_t field_count;
     int column_of[CSV_FIELDS_MAX]; /* -1: ignored */
 };
 
-/* encoding: an iconv name, or NULL to detect it. Returns 0, or ERR_INVALID with `error` set.
+/* encoding: an iconv name, or NULL (charset.h). Returns 0, or ERR_INVALID with `error` set.
  * Call table_reader_done() in both cases. The layout and the encoding are borrowed, the bytes
  * are not. */
 int table_reader_open(struct table_reader *t, const struct table_layout *layout,

@@ -8,6 +8,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/hex.h"
 #include "base/util/utf8.h"
+#include "proto/sip/sip_text.h"
 
 #define BODY_FORM_FIELD  "payload="
 #define BODY_REPLACEMENT "\xef\xbf\xbd" /* U+FFFD */
@@ -159,10 +160,27 @@ static void body_explain(struct span text, struct strbuf *why)
                   error.line, error.column);
 }
 
-json_t *webhook_body_load(struct span body, struct strbuf *why)
+static bool body_to_utf8(struct span body, struct span content_type, struct strbuf *out,
+                         struct strbuf *why)
 {
-    CLEANUP(strbuf_done)
-    struct strbuf field = {0}, converted = {0}, doubt = {0}, repaired = {0};
+    static const char name_letters[] =
+        "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_.:";
+    CLEANUP(strbuf_done) struct strbuf charset = {0};
+    const struct span named = sip_text_param(content_type, "charset");
+
+    if (named.size > 0)
+        strbuf_add(&charset, named);
+    if (strspn(strbuf_span(&charset).ptr, name_letters) < charset.size)
+        strbuf_add_text(why, "the charset is malformed");
+    else if (charset_to_utf8(body, charset.data, out, why) == 0)
+        return true;
+    strbuf_add_text(why, "; send UTF-8, or name the body's charset in Content-Type");
+    return false;
+}
+
+json_t *webhook_body_load(struct span body, struct span content_type, struct strbuf *why)
+{
+    CLEANUP(strbuf_done) struct strbuf field = {0}, converted = {0}, repaired = {0};
     const struct span value = body_find_field(body);
 
     if (!span_is_none(value)) {
@@ -173,10 +191,9 @@ json_t *webhook_body_load(struct span body, struct strbuf *why)
         strbuf_add_text(why, "the body is empty");
         return NULL;
     }
-    if (charset_to_utf8(body, NULL, &converted, &doubt) >= 0 ||
-        (converted.size == 0 && charset_may_be_western(body) &&
-         charset_to_utf8(body, "CP1252", &converted, &doubt) >= 0))
-        body = strbuf_span(&converted);
+    if (!body_to_utf8(body, content_type, &converted, why))
+        return NULL;
+    body = strbuf_span(&converted);
     if (!body_repair(body, &repaired)) {
         strbuf_add_text(why, "the body has more than 400,000 JSON values");
         return NULL;

@@ -7,10 +7,10 @@
 #include "proto/webhook/webhook_slack.h"
 #include "proto/webhook/webhook_text.h"
 
-bool webhook_payload_text(struct span body, struct strbuf *out)
+bool webhook_payload_text(struct span body, struct span content_type, struct strbuf *out)
 {
     CLEANUP(strbuf_done) struct strbuf text = {0}, missing = {0};
-    json_t *root = webhook_body_load(body, out);
+    json_t *root = webhook_body_load(body, content_type, out);
 
     if (!root)
         return false;

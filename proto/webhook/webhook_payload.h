@@ -15,4 +15,4 @@ enum {
 
 /* Writes UTF-8 without NUL to the empty buffer. Returns true with the message's text, or false
  * with the reason why the body has none. A reason never quotes the body. */
-bool webhook_payload_text(struct span body, struct strbuf *out);
+bool webhook_payload_text(struct span body, struct span content_type, struct strbuf *out);

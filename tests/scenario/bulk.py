@@ -52,8 +52,7 @@ def user_import_reads_what_spreadsheets_write():
             ("user,password,\r\nu6,Pw-a,\r\n,,\r\n", {"u6": "Pw-a"}, ()),
             ("FIRST NAME,USER ID,PASSWORD,DEPARTMENT\r\nU,u7,Pw-a,Sales\r\n", {"u7": "Pw-a"},
              ("ignored columns: FIRST NAME, DEPARTMENT",)),
-            ("user,password\nCORP\\u8,Pw-a\n", {"u8": "Pw-a"}, ("without its Windows domain",)),
-            ("jörg,Pw-ä\n".encode("cp1252"), {"jörg": "Pw-ä"}, ("Windows-1252",))):
+            ("user,password\nCORP\\u8,Pw-a\n", {"u8": "Pw-a"}, ("without its Windows domain",))):
         says(run("user", "import", file(content)), OK, f"{len(accounts)} users created", *words)
         for name, password in accounts.items():
             expect(can_sign_in(node(), name, password), name, "cannot sign in")
@@ -67,10 +66,21 @@ def user_import_refuses_what_it_would_misread():
     says(run("user", "import", file("user,password\nu ten,x\no'neil,x\n")), REFUSED,
          ':2: u ten: an IM address cannot contain " "', "write it as \\27")
     korean = file("user,password\r\n치킨,Pw-a\r\n이서연,Pw-b\r\n".encode("cp949"))
-    says(run("user", "import", korean), REFUSED, "line 3 is not UTF-8", '"이서연" in CP949')
+    says(run("user", "import", korean), REFUSED, "line 3 is not UTF-8", "--encoding")
     expect(run("user", "list").stdout == before, "a refused file created users")
     says(run("user", "import", korean, "--encoding", "CP949"), OK, "2 users created")
     expect(can_sign_in(node(), "치킨", "Pw-a"))
+
+
+@case
+def a_spreadsheet_gives_no_wrong_name_and_no_user_for_its_sums():
+    path = file("USER ID,FIRST NAME,LAST NAME,Salary\r\nayse,Ayşe,Yıldız,900\r\nTotal,,,16410\r\n"
+                .encode("cp1254"))
+    says(run("bulk", "insert", path), REFUSED, "line 2 is not UTF-8", "save the file as CSV UTF-8")
+    done = run("bulk", "insert", path, "--encoding", "CP1254")
+    expect("row of sums" in done.stdout + done.stderr, done.stdout, done.stderr)
+    says(run("user", "show", "ayse"), OK, "Ayşe", "Yıldız")
+    says(run("user", "show", "total"), REFUSED)
 
 
 @case

@@ -194,7 +194,8 @@ def every_form_of_a_dump_gives_the_same_result():
             width = columns if name == "tc_msgarchive" else None
             lines = [row[:width] for row in [cisco.columns(name)] * has_header + rows]
             files[name] = saved(lines, separator, end).encode(encoding)
-        report = migrate(*["--encoding", encoding] * (encoding == "cp1252"), **files)
+        named = {"cp1252": "CP1252", "utf-16-be": "UTF-16BE", "utf-16-le": "UTF-16LE"}.get(encoding)
+        report = migrate(*["--encoding", named] * bool(named), **files)
         expect("counts" in report and counted(report, "present") == wanted, form, report)
     rows = [cisco.chat_row(when, (ALICE, CAROL), "\U0001f600" * 30_000, f"w{n}") for n in range(4)]
     migrate(jm=rows)

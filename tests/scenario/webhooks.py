@@ -83,6 +83,19 @@ def a_room_shows_its_name_and_a_hold_covers_it():
 
 
 @case
+def the_charset_of_a_post_decides():
+    bob, url = signed_in(node(), "bob"), add("Turkish", "--user", "bob")
+    body = '{"text": "Ayşe Yıldız"}'.encode("cp1254")
+    with web_session(node()) as session:
+        refused = session.post(url, data=body)
+        expect(refused.status_code == 400 and "line 1 is not UTF-8" in refused.text, refused.text)
+        headers = {"Content-Type": "application/json; charset=windows-1254"}
+        expect(session.post(url, data=body, headers=headers).text == "ok")
+    bob.until(lambda element: "Ayşe Yıldız" in (element.findtext(CLIENT + "body") or ""))
+    bob.leave()
+
+
+@case
 def a_namesake_gets_nothing():
     for kind, create in (("room", "room add lab alice"), ("team", "team join lab alice")):
         node().ctl(*create.split())

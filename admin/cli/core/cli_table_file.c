@@ -57,8 +57,6 @@ int cli_table_file_refuse(const struct cli_command *command, const char *reason)
 void cli_table_file_warn(const struct cli_command *command, const struct table_reader *reader)
 {
     const char *path = command->args[0];
-    if (reader->warning)
-        cli_output_error(NULL, "%s: warning: %s", path, reader->warning);
     CLEANUP(strbuf_done) struct strbuf list = {0};
     CLEANUP(arena_done) struct arena arena = {0};
     size_t count = 0;

@@ -6,7 +6,7 @@
 #include "base/table/table_reader.h"
 
 #define CLI_TABLE_FILE_ENCODING                                                                \
-    {"encoding", "NAME", "The file's encoding, such as CP949. Default: detected.", NULL}
+    {"encoding", "NAME", "The file's encoding, such as CP1252. Default: UTF-8.", NULL}
 
 /* Headers that name the user and the password, besides USER ID and PASSWORD. */
 #define CLI_TABLE_FILE_USER                                                                    \

@@ -341,11 +341,8 @@ static int upload_run_file(struct cli_command *command, const struct cli_upload_
         return cli_table_file_refuse(command, "this is an export of Unified CM, whose digest "
                                               "credentials are encrypted");
     cli_table_file_warn(command, reader);
-    const char *warning = reader->warning;
     CLEANUP(cli_command_release)
     Admin__Job *job = cli_upload_submit(&u, SIZE_MAX, &exit_code);
-    if (reader->warning != warning)
-        cli_output_error(NULL, "%s: warning: %s", u.file_name, reader->warning);
     if (u.is_unreadable)
         return cli_table_file_refuse(command, reader->error.data);
     return job ? cli_job_follow(command, job) : exit_code;

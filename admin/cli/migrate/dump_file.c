@@ -156,11 +156,10 @@ static struct span dump_next_record(struct dump_file *f)
 static const char *dump_split(struct dump_file *f, struct span record)
 {
     CLEANUP(strbuf_done) struct strbuf why = {0};
-    const char *encoding = cli_command_flag(f->m->command, "encoding");
 
-    if (encoding && !utf8_is_valid(record)) {
+    if (f->encoding) {
         strbuf_clear(&f->decoded);
-        if (charset_to_utf8(record, encoding, &f->decoded, &why) < 0)
+        if (charset_to_utf8(record, f->encoding, &f->decoded, &why) < 0)
             return "the row is not in the encoding that --encoding names";
         record = strbuf_span(&f->decoded);
     }
@@ -332,17 +331,15 @@ static const char *dump_copy_part(struct dump_file *f, int fd, const char *bom)
 }
 
 /* The byte order mark that a file in UTF-16 has or lacks; otherwise NULL. */
-static const char *dump_wide_mark(struct span start)
+static const char *dump_wide_mark(struct span start, const char *encoding)
 {
-    if (start.size < 4)
-        return NULL;
-    if (span_has_prefix(start, SPAN("\xff\xfe")) ||
-        (start.ptr[0] && !start.ptr[1] && !start.ptr[3]))
+    if (span_has_prefix(start, SPAN("\xff\xfe")))
         return "\xff\xfe";
-    return span_has_prefix(start, SPAN("\xfe\xff")) ||
-                   (start.ptr[1] && !start.ptr[0] && !start.ptr[2])
-               ? "\xfe\xff"
-               : NULL;
+    if (span_has_prefix(start, SPAN("\xfe\xff")))
+        return "\xfe\xff";
+    if (encoding && strcasecmp(encoding, "UTF-16LE") == 0)
+        return "\xff\xfe";
+    return encoding && strcasecmp(encoding, "UTF-16BE") == 0 ? "\xfe\xff" : NULL;
 }
 
 /* Whether the first row ends with CR alone. */
@@ -389,15 +386,20 @@ static void dump_read_head(struct dump_file *f, const struct dump_layout *layout
 
     if (!dump_fill(f, DUMP_READ_SIZE))
         return;
-    if (dump_wide_mark(strbuf_span(&f->buffer)))
-        dump_convert(f, dump_wide_mark(strbuf_span(&f->buffer)));
+    const bool has_utf8_mark = span_has_prefix(strbuf_span(&f->buffer), SPAN("\xef\xbb\xbf"));
+    const char *named = has_utf8_mark ? NULL : cli_command_flag(m->command, "encoding");
+    const char *wide_mark = dump_wide_mark(strbuf_span(&f->buffer), named);
+    f->encoding = wide_mark ? NULL : named;
+    if (wide_mark)
+        dump_convert(f, wide_mark);
     if (dump_has_cr_ends(strbuf_span(&f->buffer)))
         dump_convert(f, NULL);
     const struct span start = strbuf_span(&f->buffer), head = span_first(start, 64);
     if (span_index(head, '\0') < head.size || span_has_prefix(head, SPAN("\x1f\x8b"))) {
         migration_fail(m, f->at,
                        "the file is compressed or binary; give the output of \\copy in "
-                       "the text format or as CSV");
+                       "the text format or as CSV. UTF-16 without a byte order mark needs "
+                       "--encoding UTF-16LE");
         return;
     }
     f->next_offset = span_has_prefix(start, SPAN("\xef\xbb\xbf")) ? 3 : 0;

@@ -56,6 +56,7 @@ struct dump_file {
     /* Private. */
     struct migration *m;
     int fd;
+    const char *encoding; /* of each row; NULL: UTF-8 */
     struct pgcopy_format format;
     enum dump_value columns[PGCOPY_FIELDS_MAX];
     size_t column_count;

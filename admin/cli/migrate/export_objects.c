@@ -234,9 +234,6 @@ void export_objects_import(struct export_objects *o, const struct export_files_e
         cli_client_reply_done(&item.reply);
         arena_done(&item.arena);
     }
-    if (reader->warning)
-        migration_warn(o->m, title, (struct migration_place){entry->name, 0}, "",
-                       reader->warning);
 }
 
 void export_objects_done(struct export_objects *o)

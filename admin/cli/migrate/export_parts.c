@@ -85,8 +85,6 @@ static void parts_run_jobs(struct migration *m, struct cli_upload *u, const char
         cli_command_release(&running);
         running = next;
     } while (running);
-    if (u->stream.reader.warning)
-        migration_warn(m, kind, whole, "", u->stream.reader.warning);
 }
 
 static bool parts_open(struct migration *m, struct cli_upload *u,

@@ -86,9 +86,10 @@ static void webhook_discarded(struct message *message)
 static void webhook_convert(struct pool_job *job)
 {
     struct webhook_post *post = CONTAINER_OF(job, struct webhook_post, job);
+    const struct http_msg *message = &post->request->message;
 
-    post->has_text =
-        webhook_payload_text(strbuf_span(&post->request->message.body), &post->text);
+    post->has_text = webhook_payload_text(strbuf_span(&message->body),
+                                          http_msg_find(message, "content-type"), &post->text);
 }
 
 static void webhook_converted(struct message *message, void *owner)

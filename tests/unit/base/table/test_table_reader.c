@@ -55,18 +55,22 @@ static const struct table_case cases[] = {
      "[FIRST NAME\ncolumn 4\nTITLE\n]2:a|b;", NULL},
     {"bad lines", BYTES("a\nb,\nc,d,e\nf\"g,h\ni\0,j\nk,l\n"), "1!;2!;3!;4!;5!;6:k|l;", NULL},
     {"text formula and guard", BYTES("=\"007\",'=b\n'+1,x\n"), "1:007|'=b;2:+1|x;", NULL},
+    {"a user named total", BYTES("total,1234\n"), "1:total|1234;", NULL},
     {"rounded number", BYTES("4.91512E+11,x\na,1.2E+11\n"), "1!;2:a|1.2E+11;", NULL},
     {"UTF-16 with tabs", BYTES("\xff\xfe\xfc\0\t\0b\0\r\0\n\0"), "1:\xc3\xbc|b;", NULL},
-    {"UTF-16 without a mark", BYTES("\0a\0,\0b\0\n"), "1:a|b;", NULL},
+    {"UTF-16 without a mark", BYTES("\0a\0,\0b\0\n"), "E:line 1 is not UTF-8", NULL},
+    {"UTF-16 by name", BYTES("\0a\0,\0b\0\n"), "1:a|b;", "UTF-16BE"},
     {"truncated UTF-16", BYTES("\xff\xfex\0\n\0y"), "E:line 2 is not valid UTF-16LE", NULL},
     {"a mark decides", BYTES("\xef\xbb\xbfx,\xfc\ny,z\n"), "1!;2:y|z;", NULL},
-    {"Windows-1252", BYTES("m\xfcller,x\n"), "W1:m\xc3\xbcller|x;", NULL},
+    {"a code page", BYTES("a,b\nY\xfdl,x\n"), "E:line 2 is not UTF-8; save the file", NULL},
+    {"a code page by name", BYTES("Y\xfdl,x\n"), "1:Yıl|x;", "CP1254"},
     {"CP949 with a line that is also UTF-8", BYTES("\xc4\xa1\xc5\xb2,x\n\xbb\xe7\xbf\xeb,y\n"),
-     "E:\"\xec\x82\xac\xec\x9a\xa9\" in CP949", NULL},
+     "E:line 2 is not UTF-8", NULL},
     {"CP949 by name", BYTES("\xc4\xa1\xc5\xb2,x\n"), "1:\xec\xb9\x98\xed\x82\xa8|x;", "CP949"},
     {"mixed encodings", BYTES("m\xc3\xbcller,x\nm\xfcller,y\n"), "E:line 2 is not UTF-8", NULL},
     {"unknown encoding", BYTES("a,b\n"), "E:unknown encoding", "nonesuch"},
-    {"workbook", BYTES("PK\3\4"), "E:save it as CSV", NULL},
+    {"workbook", BYTES("PK\3\4"), "E:a workbook or ZIP archive, not text; save the file as CSV",
+     NULL},
 };
 
 static void table_case_holds(void **state)
@@ -83,7 +87,6 @@ static void table_case_holds(void **state)
     }
     if (t.ignored.size)
         strbuf_printf(&seen, "[%s]", t.ignored.data);
-    strbuf_add_text(&seen, t.warning ? "W" : "");
     while ((rc = table_reader_next(&t)) != 0) {
         if (rc < 0)
             strbuf_printf(&seen, "%zu!;", t.line);
@@ -100,7 +103,7 @@ static void pieces_share_lines_and_encoding(void **state)
 {
     struct table_reader t;
     (void)state;
-    assert_int_equal(table_reader_open(&t, &layout, SPAN("a,b\nc,\"d\n"), NULL), 0);
+    assert_int_equal(table_reader_open(&t, &layout, SPAN("\xef\xbb\xbfx,b\nc,\"d\n"), NULL), 0);
     assert_int_equal(table_reader_next(&t), 1);
     assert_true(table_reader_wants_more(&t));
     assert_int_equal(table_reader_append(&t, SPAN("e\"\nm\xc3\xbcller,x\n")), 0);

@@ -13,16 +13,21 @@ struct row {
     const char *name, *body, *text;
 };
 
-static bool convert(const char *quoted, struct strbuf *text)
+static bool convert_as(struct span type, const char *quoted, struct strbuf *text)
 {
     CLEANUP(strbuf_done) struct strbuf body = {0};
 
     for (const char *c = quoted; *c; c++)
         strbuf_add_byte(&body, (char)(*c == '\'' ? '"' : *c));
-    const bool has_text = webhook_payload_text(strbuf_span(&body), text);
+    const bool has_text = webhook_payload_text(strbuf_span(&body), type, text);
     assert_in_range(text->size, 1, WEBHOOK_PAYLOAD_TEXT_MAX);
     assert_true(utf8_is_valid(strbuf_span(text)));
     return has_text;
+}
+
+static bool convert(const char *quoted, struct strbuf *text)
+{
+    return convert_as(SPAN_NONE, quoted, text);
 }
 
 static void check_rows(const struct row *rows, size_t count, bool has_text)
@@ -42,13 +47,6 @@ static void bodies_of_scripts_are_read(void **state)
         {"unencoded form", "payload={'text':'C++ & 100%25'}&x=1", "C++ & 100%25"},
         {"JSON that quotes a form", "{'text':'a&payload=b'}", "a&payload=b"},
         {"byte order mark", "\xef\xbb\xbf{'text':'a'}", "a"},
-        {"Windows-1252", "{'text':'M\xfcller'}", "M\xc3\xbcller"},
-        {"Windows-1252 with quotation marks",
-         "{'text':'\x93Gr\xfc\xdf\x94 \x84\xc4\x93 M\xfcller'}", "“Grüß” „Ä“ Müller"},
-        {"Windows-1252 with signs", "{'text':'\xa3 5 \x97 3 \xb5s\x85 \xabt\xeate\xbb'}",
-         "£ 5 — 3 µs… «tête»"},
-        {"Windows-1251", "{'text':'\xd1\xe1\xee\xe9'}", BROKEN BROKEN BROKEN BROKEN},
-        {"a broken byte", "{'text':'\xc3\xa4 \xff'}", "\xc3\xa4 " BROKEN},
         {"line break", "{'text':'a\nb\tc'}", "a\nb\tc"},
         {"surrogates", "{'text':'\\ud83d\\ude00 \\ud83d \\ude00'}",
          "\xf0\x9f\x98\x80 " BROKEN " " BROKEN},
@@ -59,6 +57,30 @@ static void bodies_of_scripts_are_read(void **state)
     };
     (void)state;
     check_rows(rows, COUNT_OF(rows), true);
+}
+
+#define REMEDY "; send UTF-8, or name the body's charset in Content-Type"
+
+static void the_charset_decides(void **state)
+{
+    static const struct {
+        const char *type, *body, *text;
+    } rows[] = {
+        {"application/json; charset=windows-1254", "{'text':'Y\xfdl'}", "Yıl"},
+        {"text/plain;Charset=\"ISO-8859-1\"", "payload=%7B%22text%22:%22%FC%22%7D", "ü"},
+        {"a/b; charset=CP1252", "\xef\xbb\xbf{'text':'ü'}", "ü"},
+        {"a/b; charset=utf-8", "{'text':'ä \xff'}", "ä " BROKEN},
+        {"application/json", "{\n'text':'M\xfcller'}", "line 2 is not UTF-8" REMEDY},
+        {"a/b; charset=x", "{}", "unknown encoding \"x\" (`iconv -l` lists the names)" REMEDY},
+        {"a/b; charset=\"ASCII//IGNORE\"", "{}", "the charset is malformed" REMEDY},
+    };
+    (void)state;
+    for (size_t i = 0; i < COUNT_OF(rows); i++) {
+        CLEANUP(strbuf_done) struct strbuf text = {0};
+        const bool has_text = convert_as(span_text(rows[i].type), rows[i].body, &text);
+        assert_string_equal(text.data, rows[i].text);
+        assert_true(has_text == !strstr(rows[i].text, REMEDY));
+    }
 }
 
 static void refusals_have_a_reason(void **state)
@@ -237,6 +259,7 @@ static void a_long_text_says_how_much_is_missing(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(bodies_of_scripts_are_read),
+                                       cmocka_unit_test(the_charset_decides),
                                        cmocka_unit_test(refusals_have_a_reason),
                                        cmocka_unit_test(markup_becomes_text),
                                        cmocka_unit_test(blocks_and_attachments_are_shown),
