@@ -101,6 +101,33 @@ def libraft_is_verified_and_downloaded_once():
 
 
 @case
+def the_programs_need_no_library_of_the_compiler():
+    """dh_strip also needs the build ID, for the package of debug symbols."""
+    for name in ("presenced", "presencectl", "presenced-saml"):
+        said = run("readelf", "--dynamic", "--notes", BUILD / name)
+        expect("Build ID" in said and not re.search("RPATH|RUNPATH", said), name, said)
+    libraries = f"/usr/lib/{run('dpkg-architecture', '-qDEB_HOST_MULTIARCH').strip()}"
+    run(BUILD / "presenced", "--version", LD_LIBRARY_PATH=libraries, LD_BIND_NOW="1")
+
+
+@case
+def an_old_tool_is_named_with_the_command_that_replaces_it():
+    with tempfile.TemporaryDirectory() as name:
+        node = pathlib.Path(name, "node")
+        node.write_text("#!/bin/sh\necho v18.20.4\n")
+        node.chmod(0o755)
+        for tool, variables in (("GCC 16", {"CC": "/usr/bin/gcc"}),  # Debian's
+                                ("Node.js 26", {"PATH": f"{name}:{os.environ['PATH']}"})):
+            done = subprocess.run(
+                ["cmake", "--fresh", "-GNinja", "-S", ROOT, "-B", f"{name}/build",
+                 f"-DPRESENCED_RAFT_DIR={ROOT}/build/libraft"],
+                env=os.environ | variables, capture_output=True, text=True, check=False)
+            said = " ".join(done.stderr.split())
+            expect(done.returncode and f"needs {tool}, and this is" in said, said)
+            expect("./deploy/packages compile" in said, said)
+
+
+@case
 def packages_refuses_an_unknown_system():
     with tempfile.TemporaryDirectory() as name:
         script, system = pathlib.Path(name, "packages"), pathlib.Path(name, "os-release")

@@ -16,7 +16,7 @@ FLOORS = ("base", "proto", "replication", "cluster", "admin", "node")
 TOP_LEVEL = set(FLOORS) | {
     "tests", "deploy", "docs", "build", "CMakeLists.txt", "CMakePresets.json", "README.md",
     "ARCHITECTURE.md", "CONTRIBUTING.md", "CHANGELOG.md", "SECURITY.md", "LICENSE",
-    "Containerfile", "compose.yaml"}
+    "Containerfile", "compose.yaml", "pyproject.toml"}
 SIZE_SOFT, SIZE_HARD = 600, 1000
 BANNED = r"strcpy|strcat|v?sprintf|ato[il]|strtok|s?rand|u?sleep|gets|alloca"
 SHARED = (r"_Atomic|stdatomic\.h|atomic_(?!cell)\w+|__atomic_\w+|__sync_\w+|pthread_\w+"
