@@ -64,7 +64,8 @@ def check_config_names_what_cannot_start():
 def chains_in_any_order_and_a_missing_intermediate():
     with contextlib.closing(Server()) as node:
         pki, issuer = node.pki, node.folder / "issuer"
-        make_certificate(pki, "middle", "/CN=middle", "basicConstraints=critical,CA:TRUE")
+        make_certificate(pki, "middle", "/CN=middle",
+                         "basicConstraints=critical,CA:TRUE\nkeyUsage=critical,keyCertSign")
         issuer.mkdir()
         for suffix in ("pem", "key"):
             (issuer / f"ca.{suffix}").write_bytes((pki / f"middle.{suffix}").read_bytes())
