@@ -54,7 +54,7 @@ class Pair(Company):
 
 
 class Trial(Pair):
-    """im1 has run a release of a lower level, and defers the upgrade. im2 has only its certificate."""
+    """im1 has run a lower level's release, and defers the upgrade. im2 has only a certificate."""
 
     def install(self):
         for name in self.central:

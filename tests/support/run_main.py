@@ -20,7 +20,6 @@ from run_first import first_level
 from run_parts import PARTS, names_of
 from run_report import (
     OTHER_SLICE,
-    ROOT,
     Result,
     has_failed,
     read_junit,
