@@ -57,7 +57,7 @@ def smack_program(source):
     folder = ROOT / "build/tests" / source.stem
     with locked_folder(folder):
         run("mvn", "-q", "-B", "-f", SMACK / "pom.xml", f"-Dmdep.outputFile={folder}/libraries",
-            "org.apache.maven.plugins:maven-dependency-plugin:3.6.1:build-classpath")
+            "validate", "dependency:build-classpath")
         libraries = (folder / "libraries").read_text()
         run("javac", "-cp", libraries, "-d", folder, source)
     return ["java", "-cp", f"{libraries}:{folder}", source.stem]
