@@ -51,7 +51,8 @@ static size_t charset_line_at(struct span text, size_t offset)
 {
     size_t line = 1;
     for (size_t i = 0; i < offset; i++)
-        line += text.ptr[i] == '\n';
+        line +=
+            text.ptr[i] == '\r' || (text.ptr[i] == '\n' && (i == 0 || text.ptr[i - 1] != '\r'));
     return line;
 }
 
@@ -78,11 +79,11 @@ static size_t charset_first_bad_line(struct span bytes)
     const struct span start = span_first(bytes, 2);
     if (span_index(start, '\0') < start.size)
         return 1;
-    for (size_t line = 1; bytes.size > 0; line++) {
-        const size_t end = span_index(bytes, '\n');
-        if (!utf8_is_valid(span_first(bytes, end)))
-            return line;
-        bytes = span_from(bytes, end + 1);
+    uint32_t character = 0;
+    for (size_t at = 0, size = 0; at < bytes.size; at += size) {
+        size = utf8_char_size(span_from(bytes, at), &character);
+        if (size == 0)
+            return charset_line_at(bytes, at);
     }
     return 0;
 }

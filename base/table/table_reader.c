@@ -25,10 +25,11 @@ static const char table_common_headers[] =
 static const char table_plain_words[] =
     "user|password|pass|pwd|passwd|login|account|name|mail|email|phone|title|cn|sn|dn";
 
-/* What spreadsheets, in several languages, write in front of a row of sums. */
+/* What spreadsheets, in several languages, write in front of a row of sums. Words that are also
+ * people's names are left out. */
 static const char table_sum_labels[] =
-    "total|totals|grand total|subtotal|sum|summe|gesamt|ergebnis|gesamtergebnis|somme|totale|"
-    "totaal|suma|summa|toplam|razem|Итого|합계|총합계|合計|集計|合计|总计";
+    "total|totals|grand total|subtotal|summe|gesamt|ergebnis|gesamtergebnis|totale|totaal|"
+    "toplam|razem|Итого|ИТОГО|합계|총합계|合計|集計|合计|总计";
 
 static struct span table_skip_punctuation(struct span text)
 {
@@ -324,31 +325,32 @@ static const char *table_cell_fault(const struct table_column *column, struct sp
     return NULL;
 }
 
-static bool table_is_number(struct span cell)
+/* It has digits and no letters, as "-20" or "$16,410.00". */
+static bool table_is_amount(struct span cell)
 {
-    for (size_t i = 0; i < cell.size; i++)
-        if (!isdigit((uint8_t)cell.ptr[i]) && (i == 0 || !strchr(".,' ", cell.ptr[i])))
+    bool has_digit = false;
+    for (size_t i = 0; i < cell.size; i++) {
+        if (isalpha((uint8_t)cell.ptr[i]))
             return false;
-    return true;
+        has_digit |= isdigit((uint8_t)cell.ptr[i]) != 0;
+    }
+    return has_digit;
 }
 
-/* A label such as "Total", and otherwise only numbers, none of them in a required column. */
-static bool table_is_sum_row(const struct table_reader *t, size_t width)
+/* A label such as "Total", and otherwise only amounts. */
+static bool table_is_sum_row(const struct csv_reader *csv)
 {
-    size_t label_count = 0, number_count = 0;
-    for (size_t i = 0; i < width; i++) {
-        const struct span field = t->csv.fields[i];
-        const int column = t->column_of[i];
-        if (field.size == 0)
-            continue;
-        if (table_is_number(field) && (column < 0 || !t->layout->columns[column].is_required))
-            number_count++;
+    size_t label_count = 0, amount_count = 0;
+    for (size_t i = 0; i < csv->field_count; i++) {
+        const struct span field = csv->fields[i];
+        if (table_is_amount(field))
+            amount_count++;
         else if (table_list_rank(table_sum_labels, field))
             label_count++;
-        else
+        else if (field.size > 0)
             return false;
     }
-    return label_count == 1 && number_count > 0;
+    return label_count == 1 && amount_count > 0;
 }
 
 static int table_take_row(struct table_reader *t)
@@ -369,8 +371,10 @@ static int table_take_row(struct table_reader *t)
         strbuf_printf(&t->error, "the line has one cell instead of %zu", t->field_count);
         return ERR_INVALID;
     }
-    if (table_is_sum_row(t, width)) {
-        strbuf_add_text(&t->error, "the line is a row of sums; delete it");
+    if (table_is_sum_row(&t->csv)) {
+        strbuf_add_text(&t->error,
+                        "the line is a row of sums; delete it, or for a user of this name, "
+                        "use presencectl user");
         return ERR_INVALID;
     }
     for (size_t i = t->csv.field_count; t->layout->needs_every_cell && i < t->field_count; i++)

@@ -3,6 +3,7 @@
 
 #include <ctype.h>
 #include <stdlib.h>
+#include <strings.h>
 
 #include "base/table/charset.h"
 #include "base/util/cleanup.h"
@@ -160,6 +161,16 @@ static void body_explain(struct span text, struct strbuf *why)
                   error.line, error.column);
 }
 
+/* Senders give these labels to Windows' code pages, as the WHATWG Encoding Standard notes. */
+static const char *body_encoding(const char *charset)
+{
+    if (strcasecmp(charset, "ISO-8859-1") == 0)
+        return "CP1252";
+    return strcasecmp(charset, "Shift_JIS") == 0 ? "CP932" : charset;
+}
+
+/* JSON is UTF-8 (RFC 8259, 8.1), and HTTP libraries label it wrongly by default. So the charset
+ * counts only for a body that is not. */
 static bool body_to_utf8(struct span body, struct span content_type, struct strbuf *out,
                          struct strbuf *why)
 {
@@ -167,12 +178,14 @@ static bool body_to_utf8(struct span body, struct span content_type, struct strb
         "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_.:";
     CLEANUP(strbuf_done) struct strbuf charset = {0};
     const struct span named = sip_text_param(content_type, "charset");
+    const bool is_utf8 = utf8_is_valid(body) && span_index(body, '\0') == body.size;
 
-    if (named.size > 0)
+    if (named.size > 0 && !is_utf8)
         strbuf_add(&charset, named);
     if (strspn(strbuf_span(&charset).ptr, name_letters) < charset.size)
         strbuf_add_text(why, "the charset is malformed");
-    else if (charset_to_utf8(body, charset.data, out, why) == 0)
+    else if (charset_to_utf8(body, charset.size ? body_encoding(charset.data) : NULL, out,
+                             why) == 0)
         return true;
     strbuf_add_text(why, "; send UTF-8, or name the body's charset in Content-Type");
     return false;

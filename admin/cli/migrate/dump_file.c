@@ -157,7 +157,8 @@ static const char *dump_split(struct dump_file *f, struct span record)
 {
     CLEANUP(strbuf_done) struct strbuf why = {0};
 
-    if (f->encoding) {
+    /* The option covers all files of the command, and PostgreSQL's are usually UTF-8. */
+    if (f->encoding && !utf8_is_valid(record)) {
         strbuf_clear(&f->decoded);
         if (charset_to_utf8(record, f->encoding, &f->decoded, &why) < 0)
             return "the row is not in the encoding that --encoding names";

@@ -56,7 +56,7 @@ struct dump_file {
     /* Private. */
     struct migration *m;
     int fd;
-    const char *encoding; /* of each row; NULL: UTF-8 */
+    const char *encoding; /* of the rows that are not UTF-8, or NULL */
     struct pgcopy_format format;
     enum dump_value columns[PGCOPY_FIELDS_MAX];
     size_t column_count;

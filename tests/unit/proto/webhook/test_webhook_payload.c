@@ -69,10 +69,15 @@ static void the_charset_decides(void **state)
         {"application/json; charset=windows-1254", "{'text':'Y\xfdl'}", "Yıl"},
         {"text/plain;Charset=\"ISO-8859-1\"", "payload=%7B%22text%22:%22%FC%22%7D", "ü"},
         {"a/b; charset=CP1252", "\xef\xbb\xbf{'text':'ü'}", "ü"},
+        {"a/b; charset=ISO-8859-1", "{'text':'Jörg'}", "Jörg"},
+        {"a/b; charset=ISO-8859-1", "{'text':'5 \x80'}", "5 €"},
+        {"a/b; charset=utf8mb4", "{'text':'Jörg'}", "Jörg"},
+        {"a/b; charset=Shift_JIS", "{'text':'\x82\xa0\\nx'}", "あ\nx"},
         {"a/b; charset=utf-8", "{'text':'ä \xff'}", "ä " BROKEN},
         {"application/json", "{\n'text':'M\xfcller'}", "line 2 is not UTF-8" REMEDY},
-        {"a/b; charset=x", "{}", "unknown encoding \"x\" (`iconv -l` lists the names)" REMEDY},
-        {"a/b; charset=\"ASCII//IGNORE\"", "{}", "the charset is malformed" REMEDY},
+        {"a/b; charset=x", "\xfc",
+         "unknown encoding \"x\" (`iconv -l` lists the names)" REMEDY},
+        {"a/b; charset=\"ASCII//IGNORE\"", "\xfc", "the charset is malformed" REMEDY},
     };
     (void)state;
     for (size_t i = 0; i < COUNT_OF(rows); i++) {
