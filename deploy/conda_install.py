@@ -25,7 +25,7 @@ async def install(folder: Path, specs: list[str], has_dependencies: bool) -> Non
     await rattler.install(records, folder, show_progress=False)
 
 
-def main() -> None:
+def main() -> int:
     parser = argparse.ArgumentParser("deploy/conda")
     parser.add_argument("--no-deps", action="store_true")
     parser.add_argument("folder", type=Path)
@@ -34,8 +34,11 @@ def main() -> None:
     try:
         asyncio.run(install(options.folder, options.specs, not options.no_deps))
     except Exception as error:  # the client's errors have no common base
-        sys.exit(f"conda: cannot install {' '.join(options.specs)} from {CHANNEL}: {error}")
+        print(f"conda: cannot install {' '.join(options.specs)} from {CHANNEL}: {error}",
+              file=sys.stderr, flush=True)
+        return 1
+    return 0
 
 
 if __name__ == "__main__":
-    main()
+    os._exit(main())  # the client's threads can abort a normal exit
