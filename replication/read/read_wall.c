@@ -5,6 +5,7 @@
 
 #include "base/sys/failed_read.h"
 #include "base/util/cleanup.h"
+#include "base/util/err.h"
 #include "base/util/mem.h"
 #include "proto/rpc/rpc_message.h"
 #include "replication/read/read.h"
