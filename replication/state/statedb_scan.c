@@ -2,6 +2,7 @@
 #include "replication/state/statedb_scan.h"
 
 #include "base/sys/faults.h"
+#include "base/util/err.h"
 #include "base/util/mem.h"
 #include "replication/log/store_metrics.h"
 #include "replication/state/statedb_core.h"
