@@ -56,9 +56,9 @@ static void rfc_6070_holds(void **state)
 {
     (void)state;
     static const uint8_t once[] = "\x0c\x60\xc8\x0f\x96\x1f\x0e\x71\xf3\xa9"
-                                    "\xb5\x24\xaf\x60\x12\x06\x2f\xe0\x37\xa6";
+                                  "\xb5\x24\xaf\x60\x12\x06\x2f\xe0\x37\xa6";
     static const uint8_t often[] = "\x4b\x00\x79\x01\xb7\x65\x48\x9a\xbe\xad"
-                                     "\x49\xd9\x26\xf7\x21\xd0\x65\xa4\x29\xc1";
+                                   "\x49\xd9\x26\xf7\x21\xd0\x65\xa4\x29\xc1";
     uint8_t got[20];
     pbkdf2_derive(PBKDF2_SHA_1, SPAN("password"), SPAN("salt"), 1, got);
     assert_memory_equal(got, once, sizeof(once) - 1);

@@ -105,7 +105,7 @@ static void rfc_6070_holds_in_each_lane(void **state)
 {
     (void)state;
     static const uint8_t often[] = "\x4b\x00\x79\x01\xb7\x65\x48\x9a\xbe\xad"
-                                     "\x49\xd9\x26\xf7\x21\xd0\x65\xa4\x29\xc1";
+                                   "\x49\xd9\x26\xf7\x21\xd0\x65\xa4\x29\xc1";
     const size_t width = pbkdf2_lanes_width(PBKDF2_SHA_1);
     struct pbkdf2_lane lanes[PBKDF2_MANY];
     if (width == 0) /* a processor without AVX-512 has no lanes to test */
