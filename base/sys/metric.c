@@ -195,7 +195,6 @@ static void label_add_escaped(struct strbuf *out, const char *text, bool has_quo
 static void label_format_all(struct strbuf *out, va_list pairs)
 {
     int count = 0;
-    /* NOLINTNEXTLINE(clang-analyzer-security.VAList): every caller has started it */
     for (const char *label = va_arg(pairs, const char *); label;
          label = va_arg(pairs, const char *)) {
         const char *value = va_arg(pairs, const char *);

@@ -31,7 +31,6 @@ void sim_history_broken(struct sim_history *h, const char *format, ...)
     if (h->violation.size > 0)
         return;
     va_start(arguments, format);
-    /* NOLINTNEXTLINE(clang-analyzer-security.VAList): the line above does it */
     (void)vsnprintf(text, sizeof(text), format, arguments);
     va_end(arguments);
     strbuf_add_text(&h->violation, text);

@@ -124,7 +124,6 @@ int target_fail(struct target *t, int rc, const char *hint, const char *format, 
     char text[2 * TARGET_ERROR_SIZE]; /* the former error may be an argument */
     va_list arguments;
     va_start(arguments, format);
-    /* NOLINTNEXTLINE(clang-analyzer-security.VAList): va_start() has initialized it */
     (void)vsnprintf(text, sizeof(text), format, arguments);
     va_end(arguments);
     target_copy_text(t->error, sizeof(t->error), text);

@@ -116,8 +116,10 @@ void occupancy_set_left(struct session *s, struct span room, bool has_left)
 
 void occupancy_forget(struct session *s)
 {
+    /* NOLINTBEGIN(clang-analyzer-unix.Malloc): each is unlinked before it is freed */
     while (s->occupancies)
         occupancy_remove(s->occupancies);
+    /* NOLINTEND(clang-analyzer-unix.Malloc) */
 }
 
 void occupancy_restore(struct session *s)
