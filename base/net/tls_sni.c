@@ -147,7 +147,7 @@ int tls_sni_load(const char *directory, SSL_CTX *ctx, struct strbuf *ret_why)
     const int rc = sni_read(directory, set, ret_why);
 
     if (rc < 0 || set->count == 0)
-        return rc;
+        return rc; /* NOLINT(clang-analyzer-unix.Malloc): CLEANUP() frees it */
     (void)pthread_once(&sni_once, sni_register);
     SSL_CTX_set_cert_cb(ctx, sni_choose, set);
     if (!SSL_CTX_set_ex_data(ctx, sni_index, STEAL(set)))

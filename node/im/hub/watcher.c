@@ -329,6 +329,7 @@ void watcher_start(struct im_hub *hub, struct watcher *w, struct span presentity
         g->hub = hub;
         g->is_at_peer = pair.size && im_peer_of(hub->im, presentity) != ROUTING_FEDERATION;
         g->presentity_size = presentity.size;
+        /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): a group stays while it is iterated */
         memcpy(g->key, key.ptr, key.size);
         hashmap_set(&hub->groups, key, g);
         watcher_link_group(g, true);

@@ -78,7 +78,7 @@ int load_keys_read(struct load_keys *keys, const char *path)
         if (rc < 0)
             return rc;
     }
-    return 0;
+    return 0; /* NOLINT(clang-analyzer-unix.Malloc): CLEANUP() frees text */
 }
 
 int load_keys_write(const struct load_keys *keys, const char *path)

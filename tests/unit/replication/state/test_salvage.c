@@ -285,7 +285,7 @@ static void level_choose(struct store *s, unsigned number)
 static uint64_t last_row_offset(const struct store *s)
 {
     static const char value[VALUE_SIZE];
-    CLEANUP(mem_release) char *bytes = mem_zeroed(1, s->table_size);
+    CLEANUP(mem_release) char *bytes = mem_zeroed(1, s->table_size + 1);
     CLEANUP(cleanup_close) const int fd = open(s->table, O_RDONLY | O_CLOEXEC);
     assert_int_equal(read(fd, bytes, s->table_size), s->table_size);
     uint64_t at = s->table_size - sizeof(value);
