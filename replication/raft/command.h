@@ -30,7 +30,7 @@ enum {
     COMMAND_FORMAT = 1,
     /* The highest level that this version supports. Raise it in each release that adds a
      * command or a field, or changes a command's effect (command_level.h). */
-    COMMAND_LEVEL = 5,
+    COMMAND_LEVEL = 6,
     COMMAND_SIZE_MAX = 1 << 20, /* bytes of a packed command, without the header */
     /* Memory limit of an unpacked command. An import of 1,000 users takes about 1 MB; only
      * crafted input needs more than the limit. */

@@ -112,4 +112,6 @@ enum {
     LEVEL_LATE_ACKS = 5,       /* a takeover allows for SESSION_ACK_DELAY_MS */
     LEVEL_TEAMWORK = 5,        /* pinned messages, and a limit on mentions */
     LEVEL_PEER_POLICY = 5,     /* a setting that directory entries show starts a comparison */
+
+    LEVEL_SAFE_DEFAULTS = 6, /* unset settings have their present defaults */
 };

@@ -30,7 +30,7 @@ RELEASES = (RELEASE_0_1_0, RELEASE_0_2_0, RELEASE_0_3_0, RELEASE_0_4_0, RELEASE_
 PREVIOUS = RELEASES[-1]
 # The last release with a lower command level than this tree's. Only from there can an upgrade be
 # deferred, and a later release still opens this tree's data.
-LOWER_LEVEL = RELEASE_0_5_0
+LOWER_LEVEL = RELEASE_0_6_0
 LAYERS = ("base", "proto", "replication", "cluster", "admin", "node")
 LIBRAFT = ROOT / "build/libraft"
 UNITY_BUILD = """function(compile_by_folder)
