@@ -95,7 +95,8 @@ access_caller_credential(const struct services_context *services,
                : access_caller_read(replica_view(services->replica), kind, id, arena);
 }
 
-/* Notes an accepted credential, or refuses it because its owner has left. */
+/* Notes an accepted credential, and limits it to its owner's role. A witness's copy has the
+ * limited roles. */
 static void access_caller_check_owner(const struct services_context *services,
                                       const Admin__AdminCredential *known,
                                       const char *mechanism, struct arena *arena,
@@ -104,12 +105,13 @@ static void access_caller_check_owner(const struct services_context *services,
     (void)snprintf(caller->credential, sizeof(caller->credential), "%s", known->name);
     if (services->node->role == NODE_CONFIG_WITNESS)
         return;
-    const struct statedb_view *view = replica_view(services->replica);
-    if (!grant_credential_owner(view, known, arena).has_left ||
-        !grant_credential_ends_with_owner(view))
+    const struct grant_credential_owner owner =
+        grant_credential_owner(replica_view(services->replica), known, arena);
+    caller->role = grant_credential_role(known, &owner);
+    if (caller->role != RPC_ROLE_UNSET)
         return;
-    access_caller_refuse(caller, "the user who made this credential is disabled or removed",
-                         "");
+    access_caller_refuse(caller, "the user who made this credential ",
+                         grant_credential_cause(&owner));
     access_caller_report(caller, mechanism, LOGIN_REASON_TOKEN_REVOKED);
 }
 

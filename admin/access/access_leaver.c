@@ -3,6 +3,7 @@
 
 #include "base/event/loop.h"
 #include "base/sys/log.h"
+#include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "base/util/mem.h"
 #include "cluster/services/config/node_config.h"
@@ -11,9 +12,11 @@
 #include "cluster/services/grant/grant_credential.h"
 #include "cluster/services/object/object_batch.h"
 #include "proto/rpc/object/kinds_access.h"
+#include "replication/read/read_removal.h"
 #include "replication/replica.h"
 
-enum { LEAVER_POLL_MS = 1000, LEAVER_FINDINGS_MAX = 20 };
+enum { LEAVER_POLL_MS = 5000, LEAVER_FINDINGS_MAX = 20 };
+static constexpr uint64_t LEAVER_LISTED_US = 14ULL * 86400 * 1000000;
 
 struct leaver_sweep {
     struct services_context *services;
@@ -22,17 +25,49 @@ struct leaver_sweep {
     bool is_closed;
 };
 
-static void leaver_stage_deletion(const struct object_kind *kind,
-                                  const Admin__AdminCredential *credential,
-                                  const struct grant_credential_owner *owner, void *arg)
+struct leaver_round {
+    const struct statedb_view *view;
+    struct object_batch *batch;
+};
+
+/* Whether a removed owner can no longer be restored. False after a store error. */
+static bool leaver_is_erased(const struct statedb_view *view,
+                             const Admin__AdminCredential *credential,
+                             const struct grant_credential_owner *owner)
 {
-    struct object_batch *batch = arg;
-    if (!owner->has_left || object_batch_is_full(batch))
+    const bool has_id = strcmp(owner->id, GRANT_CREDENTIAL_GONE) != 0;
+    int rc = 0;
+    READ_EACH (read_removal_list, it, view, credential->version, true, &rc) {
+        const Store__RemovalSubject *subject = it.row->subject;
+        if (subject && subject->kind == READ_REMOVAL_USER &&
+            (has_id ? strcmp(subject->identity, owner->id)
+                    : strcmp(subject->name, owner->address)) == 0)
+            return false;
+    }
+    return rc >= 0;
+}
+
+static void leaver_stage_end(const struct object_kind *kind,
+                             const Admin__AdminCredential *credential,
+                             const struct grant_credential_owner *owner, void *arg)
+{
+    const struct leaver_round *round = arg;
+    const uint64_t last_us = wallclock_us() + LEAVER_LISTED_US;
+    const bool has_ended = strcmp(credential->owner_id, GRANT_CREDENTIAL_GONE) == 0 &&
+                           credential->expires_us <= last_us;
+    if (owner->state != GRANT_CREDENTIAL_REMOVED || has_ended ||
+        object_batch_is_full(round->batch) || !leaver_is_erased(round->view, credential, owner))
         return;
-    log_info("admin: deleting a leaver's credential", LOG_STR("kind", kind->title),
+    log_info("admin: ending a leaver's credential", LOG_STR("kind", kind->title),
              LOG_STR("id", credential->name), LOG_STR("holder", credential->holder),
              LOG_STR("user", owner->address));
-    object_batch_delete(batch, kind, span_text(credential->name))->is_required = false;
+    Admin__AdminCredential ended = *credential;
+    ended.owner = owner->address;
+    ended.owner_id = UNCONST(GRANT_CREDENTIAL_GONE);
+    ended.expires_us = MIN(ended.expires_us, last_us);
+    Store__ObjectOp *op = object_batch_put(round->batch, kind, &ended, OBJECT_BATCH_REPLACE);
+    op->row->expires_us = ended.expires_us;
+    op->is_required = false;
 }
 
 static void leaver_poll_later(struct leaver_sweep *sweep)
@@ -41,7 +76,7 @@ static void leaver_poll_later(struct leaver_sweep *sweep)
         loop_timer_after(sweep->services->loop, &sweep->timer, LEAVER_POLL_MS);
 }
 
-static void leaver_deleted(int rc, const Store__Result *result, void *arg)
+static void leaver_ended(int rc, const Store__Result *result, void *arg)
 {
     struct leaver_sweep *sweep = arg;
     (void)rc, (void)result;
@@ -58,13 +93,13 @@ static void leaver_poll(struct wheel_timer *timer, void *arg)
     struct replica_status status;
     (void)timer;
     replica_status(replica, &status);
-    if (status.is_leader && index != sweep->swept_index &&
-        grant_credential_ends_with_owner(replica_view(replica))) {
+    if (status.is_leader && index != sweep->swept_index) {
         sweep->swept_index = index;
-        grant_credential_each(replica_view(replica), leaver_stage_deletion, &batch);
+        struct leaver_round round = {replica_view(replica), &batch};
+        grant_credential_each(round.view, leaver_stage_end, &round);
     }
     if (batch.count > 0)
-        services_propose_silent(sweep->services, object_batch_command(&batch), leaver_deleted,
+        services_propose_silent(sweep->services, object_batch_command(&batch), leaver_ended,
                                 sweep);
     else
         leaver_poll_later(sweep);
@@ -98,14 +133,17 @@ static void leaver_report(const struct object_kind *kind,
 {
     CLEANUP(strbuf_done) struct strbuf name = {0}, fix = {0};
     struct leaver_check *check = arg;
-    if (!owner->has_left || ++check->count > LEAVER_FINDINGS_MAX)
+    const enum rpc_role role = grant_credential_role(credential, owner);
+    if (role == rpc_table_token_role_parse(span_text(credential->role)) ||
+        ++check->count > LEAVER_FINDINGS_MAX)
         return;
     grant_credential_describe(kind, credential, &name);
-    strbuf_printf(&fix, "presencectl %s remove %s",
+    strbuf_printf(&fix, "replace it where it is in use; presencectl %s remove %s",
                   kind == &kinds_access_token ? "apitoken" : "admincert", credential->name);
     check_report_add(check->report, "credentials.leaver", CHECK_REPORT_WARN, fix.data,
-                     "the %s was made by %s, who is disabled or removed", name.data,
-                     owner->address);
+                     "the %s is %s: it was made by %s, who %s", name.data,
+                     role == RPC_ROLE_UNSET ? "refused" : "limited", owner->address,
+                     grant_credential_cause(owner));
 }
 
 static void leaver_check(struct check_report *report)
@@ -114,8 +152,8 @@ static void leaver_check(struct check_report *report)
     grant_credential_each(replica_view(report->services->replica), leaver_report, &check);
     if (check.count > LEAVER_FINDINGS_MAX)
         check_report_add(report, "credentials.leaver", CHECK_REPORT_WARN,
-                         "presencectl setting set admin.end_leaver_credentials true",
-                         "%zu more credentials were made by users who are disabled or removed",
+                         "presencectl apitoken list; presencectl admincert list",
+                         "%zu more credentials are refused or limited because of their owners",
                          check.count - LEAVER_FINDINGS_MAX);
 }
 

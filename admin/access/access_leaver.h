@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Reports the credentials of leavers (grant_credential.h) in `check credentials`. With
- * admin.end_leaver_credentials, access_caller refuses them at once, and the leader deletes them
- * here. So they also end at a witness, and do not return with the user.
+/* Reports in `check credentials` the credentials that are refused or limited because of their
+ * owner (grant_credential.h).
+ *
+ * Once an owner is erased, the leader ends the credentials for good. They are deleted 14 days
+ * later, so that the check can name what has stopped working, also after an upgrade.
  *
  * Threads: the admin loop; the check runs on the check thread. */
 #pragma once

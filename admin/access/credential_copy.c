@@ -24,8 +24,8 @@ struct credential_copy {
     const Admin__AdminCredentialList *list; /* in the arena; may be NULL */
     uint64_t version;
     struct services_task task;
-    struct strbuf file;    /* what is being written; it belongs to the task while that runs */
-    uint64_t file_version; /* of that content, or 0 if the write has failed; likewise */
+    struct strbuf file; /* what was last written; it belongs to the task while that runs */
+    bool is_saved;      /* likewise */
     bool is_closed;
 };
 
@@ -50,33 +50,37 @@ static void copy_write(struct services_task *task)
     if (node_file_write(copy->call.services->node->data_dir, COPY_FILE,
                         strbuf_span(&copy->file), &why) < 0) {
         log_warn("admin: revoked certificates are only in memory", LOG_STR("why", why.data));
-        copy->file_version = 0;
+        copy->is_saved = false;
     }
 }
 
 static void copy_written(struct services_task *task)
 {
-    strbuf_clear(&CONTAINER_OF(task, struct credential_copy, task)->file);
+    (void)task; /* the next answer repeats a write that has failed */
 }
 
 /* Without the file, tls.admin_ca would admit a revoked certificate after each start. The file
  * has only revocations, so an outdated one grants nothing. */
 static void copy_save(struct credential_copy *copy)
 {
-    if (copy->task.is_running || copy->file_version == copy->version || !copy->list)
+    CLEANUP(strbuf_done) struct strbuf revoked = {0};
+
+    if (copy->task.is_running || copy->version == 0 || !copy->list)
         return;
     for (size_t i = 0; i < copy->list->n_credentials; i++) { /* packed lists concatenate */
         Admin__AdminCredentialList one = ADMIN__ADMIN_CREDENTIAL_LIST__INIT;
         one.credentials = &copy->list->credentials[i];
         one.n_credentials = 1;
         if (!one.credentials[0]->role[0])
-            rpc_message_pack(&one.base, &copy->file);
+            rpc_message_pack(&one.base, &revoked);
     }
-    copy->file_version = copy->version;
-    if (services_task_start(&copy->task, copy->call.services, copy_write, copy_written) < 0) {
-        copy->file_version = 0;
-        copy_written(&copy->task);
-    }
+    if (copy->is_saved && span_equal(strbuf_span(&revoked), strbuf_span(&copy->file)))
+        return;
+    strbuf_clear(&copy->file);
+    strbuf_add(&copy->file, strbuf_span(&revoked));
+    copy->is_saved = true;
+    if (services_task_start(&copy->task, copy->call.services, copy_write, copy_written) < 0)
+        copy->is_saved = false;
 }
 
 static void copy_load(struct credential_copy *copy)

@@ -103,8 +103,9 @@ static void factor_count_credential(const struct object_kind *kind,
 {
     struct factor_credentials *made = arg;
 
-    (void)kind, (void)credential;
-    made->count += strcmp(owner->address, made->user) == 0;
+    (void)kind;
+    made->count += strcmp(owner->address, made->user) == 0 &&
+                   grant_credential_role(credential, owner) != RPC_ROLE_UNSET;
 }
 
 static void factor_changed(struct rpc_call *call, const Store__Result *result)

@@ -7,23 +7,36 @@
 #include "cluster/cluster.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/core/services_propose.h"
+#include "cluster/services/grant/grant_credential.h"
 #include "cluster/services/object/audit_row.h"
 #include "cluster/services/object/object_store.h"
 #include "presenced/link/v1/witness.pb-c.h"
 #include "proto/rpc/object/kinds_access.h"
 #include "proto/rpc/rpc_message.h"
+#include "replication/replica.h"
 
 #define WITNESS_SERVICE "/presenced.link.v1.WitnessService/"
 
 /* ---- On a full node ---------------------------------------------------------------------- */
 
-/* Packed lists can be concatenated. */
-static void witness_pack_credential(const Admin__AdminCredential *credential,
+/* Packs a credential with the role that it has now, because a witness knows no users. One that
+ * is refused is left out. Packed lists can be concatenated. */
+static void witness_pack_credential(const struct statedb_view *view,
+                                    const Admin__AdminCredential *credential,
                                     struct strbuf *out)
 {
+    CLEANUP(arena_done) struct arena arena = {0};
     Admin__AdminCredentialList list = ADMIN__ADMIN_CREDENTIAL_LIST__INIT;
-    Admin__AdminCredential *one = UNCONST(credential);
+    Admin__AdminCredential limited = *credential, *one = &limited;
 
+    if (credential->role[0]) { /* not a revocation */
+        const struct grant_credential_owner owner =
+            grant_credential_owner(view, credential, &arena);
+        const enum rpc_role role = grant_credential_role(credential, &owner);
+        if (role == RPC_ROLE_UNSET)
+            return;
+        limited.role = UNCONST(rpc_table_role_name(role));
+    }
     list.credentials = &one;
     list.n_credentials = 1;
     rpc_message_pack(&list.base, out);
@@ -34,24 +47,23 @@ static int witness_pack_credentials(const struct statedb_view *view, struct strb
     int rc = 0;
 
     OBJECT_EACH (kinds_access_token, token, view, &rc)
-        witness_pack_credential(token, out);
+        witness_pack_credential(view, token, out);
     if (rc < 0)
         return rc;
     OBJECT_EACH (kinds_access_certificate, certificate, view, &rc)
-        witness_pack_credential(certificate, out);
+        witness_pack_credential(view, certificate, out);
     return rc;
 }
 
 static void witness_get_credentials(struct rpc_call *call, const ProtobufCMessage *message)
 {
     const struct statedb_view *view = services_context_view(call);
-    const uint64_t tokens = object_store_version(view, &kinds_access_token),
-                   certificates = object_store_version(view, &kinds_access_certificate);
     const Link__WitnessCredentials *known = (const void *)message;
     Link__WitnessCredentials answer = LINK__WITNESS_CREDENTIALS__INIT;
     CLEANUP(strbuf_done) struct strbuf list = {0};
 
-    answer.version = MAX(tokens, certificates);
+    /* Any entry may have changed an owner. */
+    answer.version = replica_applied(services_context_of(call)->replica);
     if (answer.version > known->version && witness_pack_credentials(view, &list) < 0) {
         rpc_call_fail(call, RPC_STATUS_UNAVAILABLE, NULL, "the store cannot be read");
         return;

@@ -6,19 +6,20 @@ import contextlib
 import functools
 import pathlib
 import sys
+import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 import peers
 import tokens
 from cases import case, expect, wait_for
-from clusterwork import says
+from clusterwork import REFUSED, says
 from provisioning import Telephony, add_app_user, ctl_json, findings, web_session
-from server import ADMIN_PORT, DOMAIN, PASSWORD, Server
+from server import ADMIN_PORT, DOMAIN, PASSWORD, Cluster, Server
+from sip_site import setting
 from upgrade_site import admin_call
 from wire import can_sign_in
 
-SETTING = "admin.end_leaver_credentials"
 started = contextlib.ExitStack()
 
 
@@ -47,18 +48,19 @@ def console_session(node, name):
     return wait_for("the login", decided)[0].cookies.get("presenced_session")
 
 
-def make_credentials(name):
+def make_credentials(name, node=None):
     """A new admin makes a token, which makes a certificate, which makes another token.
     Returns the arguments of admin_call() by ID."""
-    add_user(name, hq())
-    hq().ctl("user", "role", name, "admin")
-    made, caller = {}, {"token": console_session(hq(), name)}
+    node = node or hq()
+    add_user(name, node)
+    node.ctl("user", "role", name, "admin")
+    made, caller = {}, {"token": console_session(node, name)}
     for path in ("/v1/apiTokens", "/v1/adminCertificates", "/v1/apiTokens"):
-        answer = admin_call(hq(), path, {"holder": "script", "role": "admin"}, **caller)
+        answer = admin_call(node, path, {"holder": "script", "role": "admin"}, **caller)
         expect(answer.ok, path, answer.text)
         new = answer.json()
         expect(new["owner"] == f"{name}@{DOMAIN}", new)
-        file = hq().folder / f"{new['name']}.pem"
+        file = node.folder / f"{new['name']}.pem"
         file.write_text(new["certificate"] + new["key"])
         caller = {"token": new["token"]} if new["token"] else {"certificate": str(file)}
         made[new["name"]] = caller
@@ -69,8 +71,15 @@ def working(made):
     return [admin_call(hq(), "/v1/domains", **caller).ok for caller in made.values()]
 
 
-def listed():
-    return hq().ctl("apitoken", "list").stdout + hq().ctl("admincert", "list").stdout
+def changing(made):
+    body = {"holder": "more", "role": "viewer", "validSeconds": 1}
+    return [admin_call(hq(), "/v1/apiTokens", body, **caller).ok for caller in made.values()]
+
+
+def days_left(made):
+    rows = [row for noun in ("apitoken", "admincert")
+            for row in ctl_json(hq(), noun, "list")["credentials"] if row["name"] in made]
+    return [round((int(row["expiresUs"]) / 1e6 - time.time()) / 86400) for row in rows]
 
 
 def named_by_check(made):
@@ -79,30 +88,62 @@ def named_by_check(made):
 
 
 @case
-def a_leavers_credentials_are_named_until_the_setting_ends_them():
+def a_leavers_credentials_return_with_the_user():
     node = hq()
-    node.ctl("setting", "set", SETTING, "false")
-    expect(SETTING in node.ctl("check", "security", may_fail=True).stdout)
     made, others = make_credentials("ann"), make_credentials("abe")
     node.ctl("enduser", "update", "ann", "--address", f"anna@{DOMAIN}")
     expect("credentials.leaver" not in findings(node, "credentials"), "a rename is no departure")
     done = node.ctl("user", "disable", "anna")
-    says(done, 0, "stay valid", *made)
+    says(done, 0, "stop working", *made)
     expect(not any(name in done.stderr for name in others), done.stderr)
-    expect(all(working(made)) and all(named_by_check(made)) and not any(named_by_check(others)))
+    expect(not any(working(made)) and all(named_by_check(made)))
+    expect(all(working(others)) and not any(named_by_check(others)))
     node.ctl("user", "enable", "anna")
-    expect(not any(named_by_check(made)))
-    says(node.ctl("user", "remove", "anna", "--yes"), 0, "stay valid", *made)
-    add_user("anna", node)
-    expect(all(named_by_check(made)), "a namesake has adopted them")
-    node.ctl("setting", "set", SETTING, "true")
-    expect(not any(working(made)) and all(working(others)))
+    expect(all(working(made)) and not any(named_by_check(made)))
+    with setting(node, "deletion.grace_days", "7"):
+        says(node.ctl("user", "remove", "anna", "--yes"), 0, "stop working", *made)
+        node.ctl("user", "remove", "abe", "--erase", "--yes")
+        wait_for("the end of an erased user's", lambda: days_left(others) == [14] * 3, 30)
+        expect(not any(working(made)) and all(named_by_check(made)))
+        expect(min(days_left(made)) == 90, days_left(made))
+        node.ctl("deleted", "restore", "user", "anna")
+        expect(all(working(made)))
+    add_user("abe", node)
+    node.ctl("user", "role", "abe", "admin")
+    expect(not any(working(others)) and all(named_by_check(others)), "a namesake has adopted them")
 
 
 @case
-def with_the_secure_value_they_end_with_the_account():
+def a_credential_has_at_most_its_owners_role():
+    node, made = hq(), make_credentials("fay")
+    says(node.ctl("user", "role", "fay", "viewer"), 0, "limited to the new role", *made)
+    expect(all(working(made)) and not any(changing(made)) and all(named_by_check(made)))
+    says(node.ctl("user", "role", "fay", "none"), 0, "stop working", *made)
+    expect(not any(working(made)))
+    node.ctl("user", "role", "fay", "admin")
+    expect(all(changing(made)) and not any(named_by_check(made)))
+
+
+@case
+def a_witness_follows_the_owner():
+    with contextlib.closing(Cluster(1)) as cluster:
+        node, witness = cluster.nodes[0], cluster.add("w1", role="witness")
+        made = make_credentials("gus", node)
+
+        def roles():
+            answers = [admin_call(witness, "/v1/auth:getIdentity", **one) for one in made.values()]
+            return {answer.json().get("role") if answer.ok else None for answer in answers}
+
+        for command, wanted in [(("role", "gus", "admin"), "admin"),
+                                (("role", "gus", "viewer"), "viewer"),
+                                (("disable", "gus"), None), (("enable", "gus"), "viewer")]:
+            node.ctl("user", *command)
+            wait_for(f"the role {wanted}", lambda wanted=wanted: roles() == {wanted}, 30)
+
+
+@case
+def every_kind_of_departure_stops_them():
     node = hq()
-    node.ctl("setting", "set", SETTING, "true")
     of_root = node.ctl("apitoken", "add", "monitor", "--role", "viewer").stdout.strip()
     (node.folder / "leavers.csv").write_text("USER ID\neve\n")
     for name, command, is_named in [
@@ -115,8 +156,7 @@ def with_the_secure_value_they_end_with_the_account():
         done = node.ctl(*command)
         expect(not any(working(made)), command)
         if is_named:
-            says(done, 0, "end with the account", *made)
-        wait_for("their deletion", lambda made=made: not any(one in listed() for one in made))
+            says(done, 0, "stop working", *made)
     expect(admin_call(node, "/v1/domains", token=of_root).ok)
 
 
@@ -239,15 +279,17 @@ def removing_a_disabled_user_keeps_the_account_at_a_peer_closed():
 
 
 @case
-def a_move_names_the_credentials_that_it_ends():
+def a_move_waits_until_the_users_credentials_are_removed():
     node = hq()
     peer_of_hq()
-    node.ctl("setting", "set", SETTING, "true")
     made = make_credentials("max")
-    says(node.ctl("user", "move", "max", "us", "--dry-run"), 0, "end with the account", *made)
+    for options in (("--dry-run",), ()):
+        says(node.ctl("user", "move", "max", "us", *options, may_fail=True), REFUSED,
+             "would stop working", *made)
     expect(all(working(made)))
-    says(node.ctl("user", "move", "max", "us"), 0, "end with the account", *made)
-    expect(not any(working(made)))
+    for name, caller in made.items():
+        node.ctl("apitoken" if "token" in caller else "admincert", "remove", name, "--yes")
+    node.ctl("user", "move", "max", "us")
 
 
 @case

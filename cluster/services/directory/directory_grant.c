@@ -94,7 +94,8 @@ void directory_grant_stage(struct object_edit *edit)
         return;
     const bool is_renamed = strcmp(former->address, user->address) != 0;
     if (user->disabled && !former->disabled) {
-        const char *made = grant_credential_warning(edit->view, former->address, edit->arena);
+        const char *made =
+            grant_credential_warning(edit->view, former->address, RPC_ROLE_UNSET, edit->arena);
         if (made[0] && !edit->warning)
             edit->warning = made;
         grant_revocation_stage_tokens(edit->batch, user, "");

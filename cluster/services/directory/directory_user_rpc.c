@@ -180,7 +180,7 @@ static const char *user_to_create(struct rpc_call *call, const char *text)
 }
 
 struct user_change {
-    const char *made; /* grant_credential_warning(), if the user is being disabled */
+    const char *made; /* grant_credential_warning() */
     Store__UserPut__Mode mode;
     const char *name;
     const Admin__EndUser *entry; /* whose password is replaced, or NULL */
@@ -372,16 +372,15 @@ static void directory_user_rpc_set_password(struct rpc_call *call,
 
 /* ---- SetDisabled and SetRole ------------------------------------------------------------ */
 
-/* Proposes a change to an existing account, and answers with the account. */
-static void user_propose(struct rpc_call *call, const char *name, bool is_leaving,
+/* Proposes a change to an account, and answers with it. role_left: the most that it keeps. */
+static void user_propose(struct rpc_call *call, const char *name, enum rpc_role role_left,
                          const Store__Command *command)
 {
-    struct user_change *change = arena_zeroed(&call->arena, sizeof(*change));
-    change->name = name;
     const struct statedb_view *view = services_context_view(call);
+    struct user_change *change = call->user = arena_zeroed(&call->arena, sizeof(*change));
+    change->name = name;
     change->was_admin = directory_user_role(view, span_text(name)) == RPC_ROLE_ADMIN;
-    change->made = is_leaving ? grant_credential_warning(view, name, &call->arena) : NULL;
-    call->user = change;
+    change->made = grant_credential_warning(view, name, role_left, &call->arena);
     services_propose(call, command, user_changed);
 }
 
@@ -406,7 +405,7 @@ static bool user_keep_disabled(struct rpc_call *call, const char *name)
                                .role = call->caller.role};
     if (!object_edit_stage(&edit))
         return false;
-    user_propose(call, name, true, object_batch_command(&batch));
+    user_propose(call, name, RPC_ROLE_UNSET, object_batch_command(&batch));
     return true;
 }
 
@@ -419,7 +418,8 @@ static void user_set_disabled(struct rpc_call *call, const Store__Result *result
     body.mode = STORE__USER_PUT__MODE__REPLACE;
     body.user = call->user;
     body.is_disabled = request->is_disabled;
-    user_propose(call, body.user, body.is_disabled, STORE_COMMAND(USER_PUT, user_put, &body));
+    user_propose(call, body.user, body.is_disabled ? RPC_ROLE_UNSET : RPC_ROLE_ADMIN,
+                 STORE_COMMAND(USER_PUT, user_put, &body));
 }
 
 static void directory_user_rpc_switch(struct rpc_call *call,
@@ -448,7 +448,8 @@ static void directory_user_rpc_set_role(struct rpc_call *call,
                                         const Admin__SetUserRoleRequest *request)
 {
     const bool is_none = strcmp(request->role, "none") == 0;
-    if (!is_none && rpc_table_role_parse(span_text(request->role)) < RPC_ROLE_VIEWER) {
+    const enum rpc_role role = rpc_table_role_parse(span_text(request->role));
+    if (!is_none && role < RPC_ROLE_VIEWER) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT,
                       "use viewer, auditor, helpdesk, operator, admin or none",
                       "\"%.40s\" is not a valid role", request->role);
@@ -463,7 +464,7 @@ static void directory_user_rpc_set_role(struct rpc_call *call,
     body.user = UNCONST(name);
     body.role = &user_role;
     services_propose_expect(call, STORE__PRECONDITION__KIND__USER, name, request->version);
-    user_propose(call, name, false, STORE_COMMAND(USER_UPDATE, user_update, &body));
+    user_propose(call, name, role, STORE_COMMAND(USER_UPDATE, user_update, &body));
 }
 
 /* ---- Remove --------------------------------------------------------------------------- */
@@ -552,7 +553,7 @@ static void user_remove(struct rpc_call *call, const char *user, bool erases, ui
     struct user_removal *removal = arena_zeroed(&call->arena, sizeof(*removal));
     removal->name = name;
     removal->reply = reply;
-    removal->made = grant_credential_warning(view, name, &call->arena);
+    removal->made = grant_credential_warning(view, name, RPC_ROLE_UNSET, &call->arena);
     removal->was_admin = directory_user_role(view, span_text(name)) == RPC_ROLE_ADMIN;
     (void)directory_user_by_address(view, span_text(name), &call->arena, &removal->entry);
     Store__UserRemove body = directory_user_rpc_removal(view, name, erases);

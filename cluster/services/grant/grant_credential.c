@@ -5,7 +5,6 @@
 
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
-#include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/grant/grant.h"
 #include "cluster/services/object/object_store.h"
 #include "proto/rpc/object/kinds_access.h"
@@ -44,25 +43,65 @@ struct grant_credential_owner grant_credential_owner(const struct statedb_view *
                                                      const Admin__AdminCredential *credential,
                                                      struct arena *arena)
 {
-    struct grant_credential_owner owner = {arena_text(arena, span_text(credential->owner)),
-                                           arena_text(arena, span_text(credential->owner_id)),
-                                           false};
+    struct grant_credential_owner owner = {
+        .address = arena_text(arena, span_text(credential->owner)),
+        .id = arena_text(arena, span_text(credential->owner_id))};
     READ_OWNED Store__UserRow *account = NULL;
+    if (strcmp(owner.id, GRANT_CREDENTIAL_GONE) == 0) {
+        owner.state = GRANT_CREDENTIAL_REMOVED;
+        return owner;
+    }
     int rc = owner.address[0] ? read_identity_follow(view, owner.id, arena, &owner.address)
                               : credential_find_creator(view, credential, arena, &owner);
     if (rc == 1)
         rc = read_user(view, span_text(owner.address), &account);
-    owner.has_left =
-        owner.address[0] &&
-        (rc == 0 || (rc == 1 && grant_is_disabled(view, span_text(owner.address), account)));
+    if (rc < 0) {
+        owner.state = GRANT_CREDENTIAL_UNREADABLE;
+    } else if (!owner.address[0]) {
+        owner.state = GRANT_CREDENTIAL_UNOWNED;
+    } else if (rc == 0) {
+        owner.state = GRANT_CREDENTIAL_REMOVED;
+    } else if (grant_is_disabled(view, span_text(owner.address), account)) {
+        owner.state = GRANT_CREDENTIAL_DISABLED;
+    } else {
+        owner.state = GRANT_CREDENTIAL_PRESENT;
+        owner.role = rpc_table_role_parse(span_text(account->role));
+    }
     return owner;
 }
 
-bool grant_credential_ends_with_owner(const struct statedb_view *view)
+enum rpc_role grant_credential_cap(enum rpc_role role, enum rpc_role owner_role)
 {
-    struct cluster_settings settings;
-    cluster_settings_get(&settings, view);
-    return settings.ends_leaver_credentials;
+    if (role == RPC_ROLE_SCIM) /* it may reach roles, through teams */
+        return owner_role == RPC_ROLE_ADMIN ? role : RPC_ROLE_UNSET;
+    if (role == RPC_ROLE_SENDER)
+        return owner_role >= RPC_ROLE_HELPDESK ? role : RPC_ROLE_UNSET;
+    if (rpc_table_includes(owner_role, role))
+        return role;
+    /* Neither of auditor and help desk includes the other. */
+    return rpc_table_includes(role, owner_role) ? owner_role : RPC_ROLE_VIEWER;
+}
+
+enum rpc_role grant_credential_role(const Admin__AdminCredential *credential,
+                                    const struct grant_credential_owner *owner)
+{
+    const enum rpc_role role = rpc_table_token_role_parse(span_text(credential->role));
+    return owner->state == GRANT_CREDENTIAL_UNOWNED ? role
+                                                    : grant_credential_cap(role, owner->role);
+}
+
+const char *grant_credential_cause(const struct grant_credential_owner *owner)
+{
+    switch (owner->state) {
+    case GRANT_CREDENTIAL_DISABLED:
+        return "is disabled";
+    case GRANT_CREDENTIAL_REMOVED:
+        return "is removed, or has moved to a peer";
+    case GRANT_CREDENTIAL_UNREADABLE:
+        return "cannot be read from the store";
+    default:
+        return owner->role == RPC_ROLE_UNSET ? "has no role" : "has a lower role";
+    }
 }
 
 void grant_credential_each(const struct statedb_view *view, grant_credential_fn each, void *arg)
@@ -89,40 +128,47 @@ void grant_credential_describe(const struct object_kind *kind,
 }
 
 struct credential_search {
-    const char *user, *id;
+    const char *user;
+    enum rpc_role role;
     struct strbuf names;
     size_t count;
 };
 
-static void credential_name_if_owned(const struct object_kind *kind,
-                                     const Admin__AdminCredential *credential,
-                                     const struct grant_credential_owner *owner, void *arg)
+static void credential_name_if_affected(const struct object_kind *kind,
+                                        const Admin__AdminCredential *credential,
+                                        const struct grant_credential_owner *owner, void *arg)
 {
     struct credential_search *search = arg;
-    if (strcmp(owner->address, search->user) != 0 || strcmp(owner->id, search->id) != 0 ||
+    const enum rpc_role now = grant_credential_role(credential, owner);
+    if (strcmp(owner->address, search->user) != 0 || now == RPC_ROLE_UNSET ||
+        grant_credential_cap(now, search->role) == now ||
         ++search->count > CREDENTIAL_NAMED_MAX)
         return;
     strbuf_add_text(&search->names, search->count > 1 ? ", " : "");
     grant_credential_describe(kind, credential, &search->names);
 }
 
-char *grant_credential_warning(const struct statedb_view *view, const char *user,
-                               struct arena *arena)
+char *grant_credential_affected(const struct statedb_view *view, const char *user,
+                                enum rpc_role role, struct arena *arena)
 {
-    CLEANUP(strbuf_done) struct strbuf text = {0};
-    char *id = NULL;
     assert(user);
-    (void)read_identity(view, span_text(user), arena, &id);
-    struct credential_search search = {.user = user, .id = id};
-    grant_credential_each(view, credential_name_if_owned, &search);
+    struct credential_search search = {.user = user, .role = role};
+    grant_credential_each(view, credential_name_if_affected, &search);
     if (search.count > CREDENTIAL_NAMED_MAX)
         strbuf_printf(&search.names, " and %zu more", search.count - CREDENTIAL_NAMED_MAX);
-    if (search.count > 0)
-        strbuf_printf(&text, "%s has made these credentials, which %s: %s", user,
-                      grant_credential_ends_with_owner(view)
-                          ? "end with the account"
-                          : "stay valid until `apitoken remove` or `admincert remove`",
-                      search.names.data);
+    char *names = arena_text(arena, strbuf_span(&search.names));
     strbuf_done(&search.names);
+    return names;
+}
+
+char *grant_credential_warning(const struct statedb_view *view, const char *user,
+                               enum rpc_role role, struct arena *arena)
+{
+    CLEANUP(strbuf_done) struct strbuf text = {0};
+    const char *names = grant_credential_affected(view, user, role, arena);
+    if (names[0])
+        strbuf_printf(&text, "%s has made these credentials, which %s: %s", user,
+                      role == RPC_ROLE_UNSET ? "stop working" : "are limited to the new role",
+                      names);
     return arena_text(arena, strbuf_span(&text));
 }

@@ -152,8 +152,6 @@ static char *peer_move_advice(struct rpc_call *call, const Store__PeerRow *peer,
         peer_home_advise(view, peer, entry, &advice);
     peer_add_line(&advice, peer_move_pubsub_warning(view, directory_account_domain(call), user,
                                                     &call->arena));
-    if (call->caller.role == RPC_ROLE_ADMIN) /* who may list credentials */
-        peer_add_line(&advice, grant_credential_warning(view, user, &call->arena));
     return arena_text(&call->arena, strbuf_span(&advice));
 }
 
@@ -268,6 +266,8 @@ static const Store__PeerRow *peer_move_target(struct rpc_call *call,
                                   &home) == DIRECTORY_HOME_HERE)
         rival = peer_user_rival(services_context_view(call), row->id, home.user, &call->arena,
                                 &name);
+    const char *credentials = grant_credential_affected(services_context_view(call), user,
+                                                        RPC_ROLE_UNSET, &call->arena);
     if (home.peer && !read_move_is_sent(services_context_view(call), span_text(user)))
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "run the command there",
                       "%s cannot be moved: this cluster is not the user's home, which is %s",
@@ -283,6 +283,14 @@ static const Store__PeerRow *peer_move_target(struct rpc_call *call,
     else if (!read_peer_serves(row, routing_domain(span_text(user))))
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "run presencectl domain add there",
                       "peer %s does not serve the domain of %s", row->name, user);
+    else if (credentials[0])
+        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,
+                      "replace them, then run presencectl apitoken remove or admincert remove",
+                      "%s cannot be moved: credentials that the user has made would stop "
+                      "working: %s",
+                      user,
+                      call->caller.role == RPC_ROLE_ADMIN ? credentials
+                                                          : "the role admin can list them");
     else
         return row;
     return NULL;
