@@ -347,13 +347,7 @@ def calls_cross_the_trunk_and_end_with_their_source():
             body = phone.subscribe(user).next().body
             expect("on-the-phone" in body and "dialog-info" not in body, body)
             asked = phone.subscribe(user, headers={"Presenced-Scope": "user"}).next().body
-            expect("dialog-info" in asked, asked)
-            remote.ctl("setting", "set", "sip.call_details_for_trunks_only", "true")
-            wait_for(
-                "a NOTIFY without details",
-                lambda: "dialog-info"
-                not in phone.subscribe(user, headers={"Presenced-Scope": "user"}).next().body,
-            )
+            expect("on-the-phone" in asked and "dialog-info" not in asked, asked)
         publish(pbx, "1001", document("partial", y="confirmed"), etag, to=remote)
         shows(user, "confirmed", "confirmed")
         publish(pbx, "1001", document(y="terminated"), to=remote)

@@ -20,7 +20,7 @@ from cases import case, expect, wait_for
 from identity_provider import SamlProvider
 from jobs import add_directory
 from provisioning import Telephony, add_app_user, ctl_json, uds_url, web_session
-from server import ADMIN_PORT, DOMAIN, PASSWORD, Server, old_default
+from server import ADMIN_PORT, DOMAIN, PASSWORD, Server
 from slapd import Slapd, person
 
 CORP = "corp.test"
@@ -188,8 +188,8 @@ TABLE = {
     ("helpdesk", "local auditor"): set(),
     ("helpdesk", "ldap operator"): set(),
     ("helpdesk", "local admin"): set(),
-    ("operator", "ldap admin"): {"give up own names"},
-    ("operator", "local admin"): {"give up own names"},
+    ("operator", "ldap admin"): set(),
+    ("operator", "local admin"): set(),
 }
 
 
@@ -287,13 +287,11 @@ def check_table(depth):
 
 
 @case
-@old_default(central, "directory.lock_synced_fields")
 def sequences_of_two_calls():
     check_table(2)
 
 
 @case
-@old_default(central, "directory.lock_synced_fields")
 def sequences_of_three_calls():
     check_table(3)
 
@@ -307,7 +305,6 @@ def refusal(role, user, **fields):
 
 
 @case
-@old_default(central, "directory.lock_synced_fields")
 def synced_fields_are_the_directorys():
     node, name = central(), ldap_user()
     synced = "is synced from the LDAP directory corp"
@@ -315,8 +312,6 @@ def synced_fields_are_the_directorys():
     expect(not refusal("helpdesk", name, imEnabled=False, mail=f"{name}@{CORP}"), "no change")
     fields = call("helpdesk", "PersonService_Get", name).json()["ldap"]["readOnlyFields"]
     expect("title" in fields and "user_principal_name" not in fields, fields)
-    expect(not refusal("operator", name, title="Chief"))
-    node.ctl("setting", "set", "directory.lock_synced_fields", "true")
     expect(synced in refusal("admin", name, title="Boss"))
     bulk = node.ctl("bulk", "update", "--where", f"name={name}", "--title", "Boss", may_fail=True)
     expect(synced in bulk.stdout + bulk.stderr, bulk)
@@ -325,7 +320,6 @@ def synced_fields_are_the_directorys():
     node.ctl("ldap", "update", "corp", "--map", "title=none")
     expect(not refusal("helpdesk", name, title="Chief"), "the field is not synced")
     expect(not refusal("operator", name, convertToLocal=True, lastName="Local"))
-    node.ctl("setting", "set", "directory.lock_synced_fields", "false")
 
 
 @case

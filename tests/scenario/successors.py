@@ -23,7 +23,7 @@ from peers import RelayedServer, peer, wait_drained
 from people import bare, condition
 from provisioning import Telephony, add_app_user
 from released import RELEASE_0_3_0, released_build
-from server import PASSWORD, Cluster, Server, old_default
+from server import PASSWORD, Cluster, Server
 from slapd import Slapd, person, person_dn
 from tokens import get_tokens, oauthbearer
 from wire import CLIENT, can_sign_in, signed_in
@@ -228,8 +228,6 @@ def a_refresh_asks_the_directory_within_its_time_limit():
     )
     s.slapd.replace(person_dn("reset"), userPassword="another")
     s.slapd.tool("ldapmodrdn", "-r", person_dn("renamed"), "uid=renamed2")
-    with old_default(lambda: s.t1, "oauth.follow_ldap_password"):
-        expect(all(map(refreshes, grants.values())))
     expect([name for name in grants if not refreshes(grants[name])] == ["reset"])
     s.slapd.freeze()
     try:

@@ -6,7 +6,6 @@
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
-#include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/directory/directory_ldap.h"
@@ -71,14 +70,12 @@ size_t directory_guard_read_only_fields(const struct statedb_view *view,
     CLEANUP(arena_wipe) struct arena scratch = {0};
     const Admin__LdapDirectory *directory = NULL;
     const Admin__ScimSource *source = NULL;
-    struct cluster_settings settings;
     size_t count = 0;
 
     *ret_fields = arena_zeroed(arena, sizeof(guard_mapped_fields));
     if (!user->ldap_directory[0] && !user->scim_source[0])
         return 0;
-    cluster_settings_get(&settings, view);
-    if ((role >= RPC_ROLE_OPERATOR && (!settings.locks_synced_fields || user->ldap_missing)) ||
+    if ((role >= RPC_ROLE_OPERATOR && user->ldap_missing) ||
         (user->scim_source[0]
              ? OBJECT_READ(view, kinds_scim_source, span_text(user->scim_source), &scratch,
                            &source)

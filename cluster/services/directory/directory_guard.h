@@ -3,8 +3,8 @@
  * to another person's messages. The exception is the reset of a local password (SECURITY.md).
  *
  * - An account with a role needs that role.
- * - The fields that an LDAP sync or SCIM fills need the role operator. With the setting
- *   directory.lock_synced_fields, only the sync changes them.
+ * - Only an LDAP sync or SCIM changes the fields that it fills. Once the user's entry is gone,
+ *   the role operator may too.
  * - A name by which another system logs a user in needs the role operator. The caller could
  *   otherwise give the account a name that the caller has in that system.
  * - So do the address of a synced user, and an address that forwards to a renamed user. Whoever

@@ -282,8 +282,7 @@ static struct line_dialog *line_dialog_new(struct line_notifier *n,
         .event = strbuf_steal(&event),
         .type = type,
         .is_central = sip_msg_header(message, PHONE_STATE_SCOPE_HEADER).size > 0 &&
-                      (request->is_destination ||
-                       !n->context->settings->sip_call_details_for_trunks_only),
+                      request->is_destination,
         .flags = line_notifier_flags(replica_view(n->context->replica), target)};
     struct presence_state *calls =
         line_notifier_calls(replica_view(n->context->replica), target);

@@ -252,9 +252,8 @@ static void grant_by_refresh_token(struct oauth_call *call)
         grant_report(call, "refresh_token", LOGIN_REASON_TOKEN_EXPIRED, NULL);
         grant_refuse(call, "The token has expired");
     } else {
-        const bool follows_password =
-            settings.oauth_follow_ldap_password && call->token.account.uses_ldap;
-        grant_ask_directory(call, "refresh_token", follows_password ? claims->login_ms : 0,
+        grant_ask_directory(call, "refresh_token",
+                            call->token.account.uses_ldap ? claims->login_ms : 0,
                             grant_refresh);
     }
 }
