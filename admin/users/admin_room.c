@@ -15,7 +15,6 @@
 #include "cluster/services/directory/archive_policy.h"
 #include "cluster/services/directory/directory_account.h"
 #include "cluster/services/object/object_rpc.h"
-#include "cluster/services/object/object_secret.h"
 #include "presenced/admin/v1/admin.rpc.h"
 #include "proto/auth/address.h"
 #include "proto/rpc/rpc_call.h"
@@ -197,7 +196,7 @@ static void room_answer(struct rpc_call *call, const char *name, uint32_t page_s
     (void)read_version(services_context_view(call), STORE__PRECONDITION__KIND__ROOM, name,
                        &room->version);
     room->options = room_options_of(row, &call->arena);
-    room->notice = object_secret_notice(call, NULL);
+    room->notice = object_rpc_notice(call, NULL);
     int rc = room_add_members(call, room, &members);
     if (rc >= 0)
         rc = room_add_occupants(call, room, &occupants);

@@ -17,7 +17,6 @@
 #include "cluster/services/directory/directory_domain.h"
 #include "cluster/services/directory/directory_user.h"
 #include "cluster/services/object/object_rpc.h"
-#include "cluster/services/object/object_secret.h"
 #include "proto/auth/address.h"
 #include "replication/apply/chat/apply_server_message.h"
 #include "replication/raft/level.h"
@@ -225,7 +224,7 @@ static void webhook_committed(struct rpc_call *call, const struct object_edit *e
     if (!stored)
         return;
     Admin__Webhook *reply = object_rpc_public(call, &kinds_webhook, stored);
-    reply->notice = object_secret_notice(call, edit->notice);
+    reply->notice = object_rpc_notice(call, edit->notice);
     reply->url = rpc_call_text(call, edit->notice + strlen(WEBHOOK_NOTICE));
     rpc_call_finish(call, &reply->base);
 }

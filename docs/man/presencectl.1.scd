@@ -449,7 +449,7 @@ and *update*.
 
 *telephony readdress* _NAME_ _ADDRESS_ [--password-stdin]
 	Change the address of a telephony cluster together with its gateway, ACL and TLS peer subject.
-	The AXL password is asked for again if *admin.new_destination_needs_secret* is set.
+	The AXL password is asked for again.
 
 *line state* _LINE_ idle|ringing|busy|unregistered, *line dnd* _LINE_ on|off
 	On a telephony cluster: set the call state or Do Not Disturb of a line. _LINE_ may be a user

@@ -20,7 +20,7 @@ import sshd
 from cases import Skip, case, expect, wait_for
 from clusterwork import DEGRADED, REFUSED, USAGE, Writer, cluster, says
 from people import bare
-from server import Server, old_default
+from server import Server
 from uploads import expect_downloads, upload
 from wire import CLIENT, signed_in
 
@@ -176,7 +176,6 @@ def a_backup_restores_messages_and_uploads():
 
 
 @case
-@old_default(cluster, "admin.new_destination_needs_secret")
 def sftp_checks_the_host_key():
     node = cluster().nodes[0]
     add_uploads(600_000)
@@ -187,8 +186,9 @@ def sftp_checks_the_host_key():
         with schedule("remote", *key, "--keep-count", 1, target=url):
             fails(node, ("backup", "run"), "is unknown", server.fingerprint)
             trust = ("--host-key", server.fingerprint)
-            says(node.ctl("backupschedule", "update", "remote", *trust), 0,
-                 "stored passphrase and private_key")
+            update = ("backupschedule", "update", "remote", *trust)
+            fails(node, update, "needs passphrase and private_key again")
+            node.ctl(*update, *PASSPHRASE, *key)
             take(node)
             second = take(node)
             expect(int(second["sentSize"]) < 300_000 and listed(node) == [second], listed(node))

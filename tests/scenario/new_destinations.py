@@ -1,7 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""A new destination without its secret: a warning by default, a refusal with the setting, and in
-both modes only for the role admin."""
+"""A stored secret is not sent to a new destination, on any route and for any role."""
 
 import contextlib
 import functools
@@ -11,23 +10,20 @@ import pathlib
 import shlex
 import subprocess
 import sys
-import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
-from cases import case, expect, wait_for
-from clusterwork import DEGRADED, OK, REFUSED, says
+from cases import case, expect
+from clusterwork import REFUSED, says
 from jobs import add_directory, document, ended
-from provisioning import Axl, add_app_user, axl_envelope, ctl_json, expect_fault, xml_of
+from provisioning import Axl, add_app_user, ctl_json, expect_fault
 from push_providers import KEY_ID, TEAM, TOPIC, Providers
 from server import ADMIN_PORT, Server, free_address
-from sip_site import setting
 from slapd import MANAGER_DN, MANAGER_PASSWORD, PEOPLE, TLS_PORT, Slapd, person
 from terminal import Terminal
 from upgrade_site import admin_call, admin_session, objects_of
 
-SETTING = "admin.new_destination_needs_secret"
-SECRET = "a stored secret"
+SECRET = "what only the cluster knows"
 OTHER_ROLES = ("sender", "viewer", "auditor", "helpdesk", "operator")
 stack = contextlib.ExitStack()
 
@@ -39,7 +35,7 @@ def slapd():
 
 @functools.cache
 def node():
-    return stack.enter_context(contextlib.closing(Server(settings={SETTING: "false"}))).start()
+    return stack.enter_context(contextlib.closing(Server())).start()
 
 
 @functools.cache
@@ -103,31 +99,6 @@ def connection_tests():
     return [(line.split(), secret) for line, secret in rows]
 
 
-def strict():
-    return setting(site(), SETTING, "true")
-
-
-def audited_warnings(since_us):
-    records = ctl_json(site(), "audit", "--limit", 1000)["records"]
-    recent = (r for r in records if int(r["timeUs"]) > since_us)
-    return [r for r in recent if r["code"] == "OK" and r["message"]]
-
-
-@contextlib.contextmanager
-def audited(secret):
-    """One call in the block leaves a warning in the audit trail."""
-    since_us = time.time_ns() // 1000
-    yield
-    added = wait_for("audit record", lambda: audited_warnings(since_us))
-    expect(len(added) == 1 and f"stored {secret}" in added[0]["message"], added)
-
-
-def expect_warning(done, code, secret):
-    says(done, code)
-    expect(done.stderr.startswith("warning: ") and f"stored {secret}" in done.stderr, done)
-    expect(done.stderr.count("\n") == 1 and "warning" not in done.stdout, done)
-
-
 def point_at_slapd(*options, stdin=""):
     return site().ctl("ldap", "update", "corp", "--server", slapd().tls_uri, *options, stdin=stdin)
 
@@ -160,70 +131,46 @@ AXL_UPDATES = (("updateLdapDirectory", {"name": "corp"}), ("updateLdapAuthentica
 
 
 @case
-def every_kind_warns_and_is_audited():
+def every_route_refuses():
     n = site()
-    for rows, code in ((changes(), OK), (connection_tests(), DEGRADED)):
-        for arguments, secret in rows:
-            with audited(secret):
-                expect_warning(n.ctl(*arguments, may_fail=True), code, secret)
-    expect(SECRET not in json.dumps(ctl_json(n, "audit", "--limit", 1000)), "a secret is audited")
-
-
-@case
-def the_stored_secret_works_at_the_new_destination():
-    site().ctl("ldap", "update", "corp", "--server", f"ldaps://{free_address()}")
-    with audited("bind_password"):
-        expect_warning(point_at_slapd(), OK, "bind_password")
-    ended(document(site(), "ldap", "sync", "corp"), created=1)
-
-
-@case
-def a_warning_leaves_the_note_and_the_json_intact():
-    n = site()
-    done = n.ctl("ldap", "update", "corp", "--server", slapd().uri, "--plaintext")
-    expect_warning(done, OK, "bind_password")
-    expect("note: passwords travel unencrypted" in done.stdout, done)
-    done = point_at_slapd("--plaintext=false", "-o", "json")
-    expect(json.loads(done.stdout)["notice"] == done.stderr.strip() != "", done)
-    expect(point_at_slapd().stderr == "", "a warning without a new destination")
-    update = ("ldap", "update", "corp", "--server", slapd().uri, "--bind-password-stdin")
-    expect(n.ctl(*update, stdin=MANAGER_PASSWORD).stderr == "", "a warning despite the secret")
-
-
-@case
-def http_axl_and_the_configuration_file_warn():
-    with audited("bind_password"):
-        expect(patch_directory().json()["notice"].startswith("warning: "), "HTTP")
-    for reference in UNUSABLE_REFERENCES:
-        with audited("bind_password"):
-            expect_warning(apply_file(reference), OK, "bind_password")
-    axl = Axl(site())
+    before = objects_of(n)
+    for arguments, secret in changes() + connection_tests():
+        says(n.ctl(*arguments, may_fail=True), REFUSED, f"needs {secret} again", "-stdin")
+    answer = patch_directory()
+    expect(answer.status_code == 400 and "bind_password again" in answer.text, answer.text)
+    for reference, cause in zip(
+        UNUSABLE_REFERENCES, ("is required", "is not set", "cannot read"), strict=True
+    ):
+        says(apply_file(reference), REFUSED, cause)
     for operation, key in AXL_UPDATES:
-        with audited("bind_password"):
-            body = axl_envelope(operation, xml_of({**key, **axl_servers()}))
-            answer = axl.session.post(axl.url, data=body, timeout=60)
-            expect(answer.status_code == 200, answer.text)
-            expect("stored bind_password" in answer.headers["presenced-warning"], answer.headers)
+        update = getattr(Axl(n), operation)
+        expect_fault("needs bind_password again", update, **key, **axl_servers())
+    expect(objects_of(n) == before, "a refused change was stored")
 
 
 @case
-def the_setting_refuses_on_every_route():
-    n = site()
-    with strict():
-        before = objects_of(n)
-        for arguments, secret in changes() + connection_tests():
-            says(n.ctl(*arguments, may_fail=True), REFUSED, f"needs {secret} again", "-stdin")
-        answer = patch_directory()
-        expect(answer.status_code == 400 and "bind_password again" in answer.text, answer.text)
-        for reference, cause in zip(
-            UNUSABLE_REFERENCES, ("is required", "is not set", "cannot read"), strict=True
-        ):
-            says(apply_file(reference), REFUSED, cause)
-        for operation, key in AXL_UPDATES:
-            update = getattr(Axl(n), operation)
-            expect_fault("needs bind_password again", update, **key, **axl_servers())
-        expect(objects_of(n) == before, "a refused change was stored")
-        expect(point_at_slapd("--bind-password-stdin", stdin=MANAGER_PASSWORD).stderr == "")
+def with_the_secret_the_new_destination_works():
+    site().ctl("ldap", "update", "corp", "--server", f"ldaps://{free_address()}",
+               "--bind-password-stdin", stdin=SECRET)
+    expect(point_at_slapd("--bind-password-stdin", stdin=MANAGER_PASSWORD).stderr == "")
+    expect(point_at_slapd().stderr == "", "the same destination needs no secret")
+    ended(document(site(), "ldap", "sync", "corp"), created=1)
+    expect(SECRET not in json.dumps(ctl_json(site(), "audit", "--limit", 1000)), "it is audited")
+
+
+@case
+def readdress_does_not_move_a_gateways_password():
+    n, old, new = site(), free_address(), free_address()
+    n.ctl("telephony", "add", "t2", "--address", old, "--axl-user", "axl", "--axl-password-stdin",
+          stdin=SECRET)
+    n.ctl("gateway", "add", "t2", "--address", old, "--username", "im", "--password-stdin",
+          stdin=SECRET)
+    readdress = ("telephony", "readdress", "t2", new, "--password-stdin")
+    says(n.ctl(*readdress, stdin=SECRET, may_fail=True), REFUSED, "needs password again",
+         "gateway update")
+    n.ctl("gateway", "update", "t2", "--address", new, "--password-stdin", stdin=SECRET)
+    n.ctl(*readdress, stdin=SECRET)
+    expect(document(n, "telephony", "show", "t2")["address"] == new)
 
 
 def readdress_on_terminal(address):
@@ -236,11 +183,9 @@ def readdress_on_terminal(address):
 
 
 @case
-def readdress_prompts_only_with_the_setting():
-    with readdress_on_terminal(free_address()) as terminal:
-        expect("warning: " in terminal.wait("exit=0"), terminal.screen())
+def readdress_prompts_for_the_password():
     address = free_address()
-    with strict(), readdress_on_terminal(address) as terminal:
+    with readdress_on_terminal(address) as terminal:
         for prompt in ("Password for the AXL user", "Repeat the password"):
             terminal.wait(prompt)
             terminal.type(SECRET)
@@ -270,7 +215,6 @@ def other_roles_are_refused():
     remote = functools.partial(ctl_with_token, n, token)
     for arguments, _ in changes() + connection_tests():
         says(remote(*arguments), REFUSED, "role admin")
-    says(remote("setting", "set", SETTING, "false"), REFUSED, "role admin")
     for operation, key in AXL_UPDATES:
         fault = expect_fault("", getattr(Axl(n, "reader"), operation), **key, **axl_servers())
         expect(fault.status == 403, fault.status, fault)

@@ -18,7 +18,7 @@ from empty_site import EmptySite
 from identity_provider import SamlProvider
 from provisioning import add_app_user, ctl_json
 from push_providers import Providers
-from server import DOMAIN, PASSWORD, free_address, old_default
+from server import DOMAIN, PASSWORD, free_address
 from slapd import MANAGER_DN, MANAGER_PASSWORD, PEOPLE, SUFFIX
 from upgrade_site import admin_call, objects_of
 
@@ -123,9 +123,8 @@ def connections_are_tested_before_they_are_stored():
         expect(steps(*arguments).startswith("resolve connect tls login search: 1"), arguments)
     url = "/v1/ldapDirectories/new:test"
     expect(admin_call(s.central, url, {"pageSize": 1}).json()["isPassed"], "no stored password")
-    with old_default(lambda: s.central, "admin.new_destination_needs_secret"):
-        moved = admin_call(s.central, url, {"servers": [f"ldaps://{free_address()}"]})
-    expect("stored bind_password" in moved.json()["notice"], moved.text)
+    moved = admin_call(s.central, url, {"servers": [f"ldaps://{free_address()}"]})
+    expect(moved.status_code == 400 and "bind_password again" in moved.text, moved.text)
     expect(admin_call(s.central, "/v1/ldapDirectories/none:test", {}).status_code == 404)
     trail = str(ctl_json(s.central, "audit", "--limit", 1000))
     expect("Test" in trail and MANAGER_PASSWORD not in trail, "the audit trail", trail)

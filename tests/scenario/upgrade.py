@@ -15,14 +15,14 @@ import epas
 import tokens
 import uploads
 from cases import case, expect, wait_for
-from clusterwork import DEGRADED, OK, REFUSED, Writer, says
+from clusterwork import OK, REFUSED, Writer, says
 from identity_provider import Login, OidcProvider, SamlProvider, encrypt_rsa_1_5, expect_refusal
 from jobs import document, ended
 from peers import peer, wait_state
 from provisioning import findings
 from released import (LOWER_LEVEL, PREVIOUS, RELEASE_0_1_0, RELEASE_0_2_0, RELEASE_0_3_0,
                       RELEASE_0_4_0, RELEASE_0_5_0, RELEASES, released_build)
-from server import DOMAIN, PASSWORD, Cluster, Server, free_address
+from server import DOMAIN, PASSWORD, Cluster, Server
 from upgrade_data import UpgradeData
 from upgrade_site import UpgradeSite, admin_call
 from wire import CLIENT, Wire, show, signed_in
@@ -108,19 +108,6 @@ def change_in_mixed_cluster(node):
     node.ctl("team", "join", "crew", "bob")
     node.ctl("room", "add", "deck", "alice", "--members-only")
     node.ctl("room", "update", "deck", "--name", "Deck")
-
-
-def check_new_setting(cluster, new_node, old_node):
-    """Release 0.3.0 ignores the setting, and always refuses a destination without its secret."""
-    setting = ("setting", "set", "admin.new_destination_needs_secret")
-    test = ("ldap", "test", "corp", "--server", f"ldaps://{free_address()}")
-    for value in ("true", "false"):
-        new_node.ctl(*setting, value)
-        cluster.wait_well()
-        says(old_node.ctl(*test, may_fail=True), REFUSED, "needs bind_password again")
-        says(new_node.ctl(*test, may_fail=True), REFUSED if value == "true" else DEGRADED,
-             "bind_password")
-    new_node.ctl(*setting, "--default")
 
 
 def check_level_2_is_refused(node):
@@ -339,8 +326,6 @@ def upgrade_deployment(release):
                 data.check(node)
                 if node is n2:
                     change_in_mixed_cluster(n1)
-                if node is n2 and release == RELEASE_0_3_0:
-                    check_new_setting(cluster, n1, n3)
             old_backup = upgrade_site(site, old, new, after_restart)
             data.check_after_upgrade()
             site.check_every_kind_has_a_sample()

@@ -289,20 +289,7 @@ static bool cli_change_has_secrets(struct cli_change *c, const struct cli_change
     return true;
 }
 
-/* Whether the cluster accepts a new destination without its secret. A release that lacks the
- * setting may refuse that. */
-static bool cli_change_may_keep_secrets(struct cli_change *c)
-{
-    CLEANUP(cli_client_reply_done) struct cli_reply reply = {0};
-    Admin__GetSettingRequest get = ADMIN__GET_SETTING_REQUEST__INIT;
-    get.name = arena_text(c->arena, SPAN("admin.new_destination_needs_secret"));
-    const Admin__Setting *setting =
-        CLI_CONFIG_CALL(c->command, SettingService_Get, &get, c->arena, &reply);
-    return setting && strcmp(setting->value, "false") == 0;
-}
-
-/* A new destination gets the file's secrets. Where they cannot be read, it gets the stored ones
- * if the cluster allows that. */
+/* A new destination gets the file's secrets. */
 static bool cli_change_add_secrets(struct cli_change *c, const struct config_file_item *item,
                                    struct cli_change_object *o)
 {
@@ -314,11 +301,8 @@ static bool cli_change_add_secrets(struct cli_change *c, const struct config_fil
 
     if (!must_read && !has_moved)
         return true;
-    const bool is_read = cli_change_add_references(c, item, o, true);
-    if (is_read && (!(is_new || has_moved) || cli_change_has_secrets(c, o)))
-        return true;
-    const bool has_stored = !is_new && !cli_change_starts_using_secret(o);
-    return has_stored && (is_read || !must_read) && cli_change_may_keep_secrets(c);
+    return cli_change_add_references(c, item, o, true) &&
+           (!(is_new || has_moved) || cli_change_has_secrets(c, o));
 }
 
 static bool cli_change_build(struct cli_change *c, const struct config_file_item *item,

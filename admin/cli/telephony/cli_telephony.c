@@ -27,8 +27,8 @@ static int cli_sync_telephony(struct cli_command *command)
     return cluster->reason[0] ? CLI_EXIT_DEGRADED : CLI_EXIT_OK;
 }
 
-/* Prompts for the AXL password only if the cluster requires it, so that a script on a terminal
- * does not wait. Returns an exit code; with CLI_EXIT_OK the reply is filled in. */
+/* Prompts for the AXL password only once the cluster asks for it, so that other
+ * refusals come first. Returns an exit code; with CLI_EXIT_OK the reply is filled in. */
 static int cli_request_readdress(struct cli_command *command, char *password,
                                  struct cli_reply *ret_reply)
 {

@@ -10,7 +10,6 @@
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/object/object_rpc.h"
-#include "cluster/services/object/object_secret.h"
 
 struct object_probe *object_probe_begin(struct rpc_call *call, const struct object_kind *kind)
 {
@@ -25,7 +24,6 @@ struct object_probe *object_probe_begin(struct rpc_call *call, const struct obje
                                    .server = "",
                                    .result = ADMIN__CONNECTION_TEST__INIT};
     probe->result.is_passed = true;
-    probe->result.notice = object_secret_notice(call, NULL);
     probe->result.node = rpc_call_text(call, services_context_of(call)->node->name);
     probe->result.steps = arena_zeroed(&call->arena, OBJECT_PROBE_STEPS_MAX * sizeof(void *));
     return probe;

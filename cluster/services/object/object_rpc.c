@@ -15,6 +15,7 @@
 #include "presenced/admin/v1/object.pb-c.h"
 #include "proto/rpc/object/object_rules.h"
 #include "proto/rpc/rpc_message.h"
+#include "proto/rpc/rpc_notice.h"
 
 enum {
     OBJECT_PAGE_DEFAULT = 100,
@@ -121,6 +122,13 @@ void *object_rpc_public(struct rpc_call *call, const struct object_kind *kind,
     return copy;
 }
 
+char *object_rpc_notice(struct rpc_call *call, const char *remark)
+{
+    const struct rpc_notice notice = {span_text(call->warning ? call->warning : ""),
+                                      span_text(remark ? remark : "")};
+    return rpc_notice_format(notice, &call->arena);
+}
+
 void object_rpc_reply(struct rpc_call *call, const struct object_edit *edit)
 {
     const void *object = edit->object ? edit->object : edit->former;
@@ -137,7 +145,7 @@ void object_rpc_reply(struct rpc_call *call, const struct object_edit *edit)
     object_call_note(call, edit->kind, object);
     void *reply = object_rpc_public(call, edit->kind, object);
     if (edit->notice || call->warning)
-        *(char **)object_value_at(reply, "notice") = object_secret_notice(call, edit->notice);
+        *(char **)object_value_at(reply, "notice") = object_rpc_notice(call, edit->notice);
     rpc_call_finish(call, reply);
 }
 
@@ -341,7 +349,7 @@ static bool object_call_check_secrets(struct rpc_call *call, struct object_edit 
         return true;
     const struct object_request r = object_request_of(call, edit->kind);
     call->warning = NULL; /* of an earlier attempt */
-    return object_secret_check(call, edit, r.fields, r.field_count);
+    return object_secret_check(edit, r.fields, r.field_count);
 }
 
 /* Without `fields`, proto3 cannot tell false from absent, so a default of true is not applied.

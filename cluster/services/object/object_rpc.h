@@ -16,6 +16,9 @@ size_t object_rpc_methods(const struct object_kind *kind, struct arena *arena,
  */
 void object_rpc_reply(struct rpc_call *call, const struct object_edit *edit);
 
+/* A reply's `notice`, with the call's warning. remark may be NULL. */
+char *object_rpc_notice(struct rpc_call *call, const char *remark);
+
 /* Ends object_hooks.approve: proposes the change, or fails the call with the edit's error. */
 void object_rpc_proceed(struct rpc_call *call, bool is_approved);
 

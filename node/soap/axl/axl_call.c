@@ -14,7 +14,6 @@
 #include "base/util/hex.h"
 #include "base/util/mem.h"
 #include "node/web/web_audit.h"
-#include "proto/rpc/rpc_notice.h"
 #include "replication/replica.h"
 
 enum { AXL_UUID_DIGITS = 36, AXL_MESSAGE_SIZE = 1024 };
@@ -259,9 +258,6 @@ static void axl_answered(struct admin_local_call *q, void *owner)
     (void)owner;
     arena_reset(&call->reply_arena);
     const void *reply = admin_local_call_take(q, call->reply_type, &call->reply_arena);
-    const struct span warning = reply ? rpc_notice_of(reply).warning : SPAN_NONE;
-    if (warning.size > 0) /* AXL's schema has no place for it */
-        httpd_add_header(call->request, "presenced-warning", warning);
     if (reply)
         call->then(call, reply);
     else if (q->status == RPC_STATUS_OK)

@@ -243,15 +243,19 @@ static bool readdress_check_secrets(struct readdress *r, const struct object_kin
                                .former = stored,
                                .object = object};
 
-    if (kind != &kinds_telephony_cluster) {
-        object_secret_warn(r->call, &edit);
-    } else if (r->password[0]) {
+    if (kind == &kinds_telephony_cluster && r->password[0]) {
         *(char **)object_value_at(object, "axl_password") = r->password;
-    } else if (!object_secret_check(r->call, &edit, NULL, 0)) {
+        return true;
+    }
+    if (object_secret_check(&edit, NULL, 0))
+        return true;
+    if (kind == &kinds_telephony_cluster)
         return object_value_fail(&r->edit.error, edit.error.status, "--password-stdin", "%s",
                                  edit.error.text);
-    }
-    return true;
+    return object_value_fail(&r->edit.error, edit.error.status,
+                             "first move it with gateway update --address --password-stdin",
+                             "%s %.128s: %s", kind->title, *object_value_name(stored),
+                             edit.error.text);
 }
 
 /* Moves the object of a kind that has the former address, if there is one. */
@@ -260,7 +264,8 @@ static bool readdress_move(struct readdress *r, const struct object_kind *kind)
     const void *stored = setup_find(&r->edit, kind, r->former);
     const void *taken = setup_find(&r->edit, kind, r->address);
 
-    if (taken && kind != &kinds_phone_acl)
+    /* A gateway with a password is moved beforehand. */
+    if (taken && stored && kind != &kinds_phone_acl)
         return object_value_fail(&r->edit.error, RPC_STATUS_ALREADY_EXISTS, NULL,
                                  "%s %.200s already has this address", kind->title,
                                  *object_value_name(taken));
@@ -299,7 +304,6 @@ static void readdress_synced(const struct object_error *error, void *arg)
     Admin__ReaddressResponse answer = ADMIN__READDRESS_RESPONSE__INIT;
 
     (void)error; /* `telephony list` shows the status */
-    answer.notice = object_secret_notice(r->call, NULL);
     answer.steps = r->steps;
     answer.n_steps = r->step_count;
     rpc_call_finish(r->call, &answer.base);
