@@ -146,7 +146,7 @@ verbs, _COMMAND_ *--help* a command's options, and *--help-all* every command.
 	Import Unified CM's export, contact lists, and dumps of the external database of Cisco IM
 	and Presence: persistent rooms, their history and the message archive. A later run adds
 	what is missing, and applies what changed at the source but not here. --as-of is the date
-	of the files, by default now; older files change nothing that newer ones have set. The
+	of the files, and is required after the first run; older files change nothing that newer ones have set. The
 	option --not-moved marks the export's users, so that messages to them bounce. The
 	option --report lists each item that was skipped or refused. Any refusal
 	makes the exit status 1.
@@ -491,7 +491,7 @@ and *update*.
 
 *config export*, *config diff*|*apply* -f _FILE_
 	Print the cluster's objects and settings as YAML, or compare or apply such a file.
-	On a terminal, *apply* asks before it removes anything, unless --yes is given.
+	*apply* asks before it removes anything. Without a terminal, it then needs --yes.
 
 # ACCESS
 

@@ -180,7 +180,7 @@ def measure_retention(site):
     node = site.nodes[0]
     node.insist("cluster", "confirm-time", "--yes")
     before = store_size(node)
-    node.ctl("setting", "set", "archive.days", "1")
+    node.ctl("setting", "set", "archive.days", "1", "--yes")
     leader = site.leader()
     time.sleep(40)  # the first round begins a minute after the start
     with undisturbed("retention", site.nodes):

@@ -48,7 +48,7 @@ def hide_most(site):
     node, (first, last), size = site.nodes[0], site.periods[0], archive_size(site)
     days, age_s = divmod(int(time.time() - first - HIDDEN_SHARE * (last - first)), DAY_S)
     pass_time([node], DAY_S - age_s)
-    node.insist("setting", "set", "archive.days", days + 1)
+    node.insist("setting", "set", "archive.days", days + 1, "--yes")
     expect(0 < archive_size(site) < size / 2, "most messages are still shown")
 
 
@@ -60,7 +60,7 @@ def costs(site, has_grace):
                             PASSING_TIME_FILE=f"{node.folder}/passed")
     site.restart_s()
     node.insist("cluster", "confirm-time", "--yes")
-    node.ctl("setting", "set", "archive.days", 365)
+    node.ctl("setting", "set", "archive.days", 365, "--yes")
     if has_grace:
         node.ctl("setting", "set", "deletion.grace_days", 7)
     site.settle()

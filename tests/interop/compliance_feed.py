@@ -550,7 +550,7 @@ def retention_keeps_what_is_not_sent():
     with contextlib.ExitStack() as stack:
         final = {"deletion.grace_days": "0"}  # a grace period would keep, and hide, all entries
         node = owned(stack, Server(name="late", pki=shared().pki, has_clock=True, settings=final))
-        recording(node.start()).ctl("setting", "set", "compliance.days", 1)
+        recording(node.start()).ctl("setting", "set", "compliance.days", 1, "--yes")
         database = new_database()
         database.feed(node)
         sent = say(node, 2)

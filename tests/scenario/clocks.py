@@ -155,12 +155,12 @@ def a_single_node_follows_its_clock():
     with contextlib.closing(Server(passes_time=True)) as node:
         chat = Chat(node.start())
         chat.say(node)
-        node.ctl("setting", "set", "upload.keep_days", 7)
+        node.ctl("setting", "set", "upload.keep_days", 7, "--yes")
         step_clock(node, -YEAR)
         says(node.ctl("cluster", "time", may_fail=True), DEGRADED, "366 days behind")
         step_all([node], -YEAR)
         files = {uploads.upload(node, signed_in(node, "alice"), b"contents"): b"contents"}
-        node.ctl("setting", "set", "archive.days", 90)
+        node.ctl("setting", "set", "archive.days", 90, "--yes")
         wrong = chat.say(node)
         expect(chat.misdated(node) == [wrong])
         step_all([node], 0)
@@ -214,7 +214,7 @@ def a_jump_of_all_clocks_counts_after_a_day_of_running_time():
     with contextlib.closing(Cluster(3, passes_time=True)) as cluster:
         nodes, node = cluster.nodes, cluster.nodes[0]
         Chat(node).say(node)
-        node.ctl("setting", "set", "archive.days", 180)
+        node.ctl("setting", "set", "archive.days", 180, "--yes")
         node.ctl("apitoken", "add", "deploy", "--role", "viewer")
         cluster.wait_well()
         for one in nodes:  # a suspended node must not lead, or outvote a clock
@@ -280,7 +280,7 @@ def a_start_with_a_wrong_clock_deletes_nothing_and_is_repaired():
 def a_restore_with_a_wrong_clock_deletes_nothing():
     with (contextlib.closing(Server()) as original,
           contextlib.closing(Server(has_clock=True)) as node):
-        original.start().ctl("setting", "set", "archive.days", 90)
+        original.start().ctl("setting", "set", "archive.days", 90, "--yes")
         backup = (original.folder / "backup", "--passphrase-file", original.folder / "passphrase")
         backup[2].write_text("correct horse battery staple\n")
         wait_for("audit record", lambda: "archive.days" in original.ctl("audit").stdout)
@@ -299,7 +299,7 @@ def a_restore_with_a_wrong_clock_deletes_nothing():
 def retention_goes_on_after_a_confirmation():
     with contextlib.closing(Server(passes_time=True)) as node:
         Chat(node.start()).say(node)
-        node.ctl("setting", "set", "archive.days", 1)
+        node.ctl("setting", "set", "archive.days", 1, "--yes")
         restart(node, 30 * 3600)
         pass_time([node], 3700)  # a round of retention
         expect(archive(node) == ["m0"])

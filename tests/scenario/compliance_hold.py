@@ -292,7 +292,7 @@ def a_kept_file_expires_for_users():
         node.start().add_users("held")
         node.ctl("archive", "keep", "hold", "held")
         url = uploads.upload(node, signed_in(node, "held"), b"contents")
-        node.ctl("setting", "set", "upload.keep_days", "1")
+        node.ctl("setting", "set", "upload.keep_days", "1", "--yes")
         uploads.expect_downloads(node, {url: b"contents"})
         move_time(node, 25 * 3600)
         wait_for("404", lambda: uploads.transfer(node, "GET", url)[0] == 404)

@@ -230,7 +230,7 @@ def an_export_restores_what_was_changed():
         expect(line in shown, shown)
     config(node, "apply", b"\xef\xbb\xbf" + before.replace("\n", "\r\n").encode())
     node.ctl("ucservice", "show", "extra")
-    warned = config(node, "apply", before.encode("utf-16"), "--prune")
+    warned = config(node, "apply", before.encode("utf-16"), "--prune", "--yes")
     expect("warning: n1: ucservice extra is removed" in warned, warned)
     expect(
         node.ctl("config", "export").stdout == before and "component-secret" not in before, before
@@ -242,6 +242,7 @@ def a_terminal_is_asked_before_a_removal():
     node = server()
     node.ctl("oauthclient", "add", "app", "--redirect-uri", "https://localhost/")
     config(node, "diff", "oauthclient: []", "--prune", code=4)
+    expect("add --yes" in config(node, "apply", "oauthclient: []", "--prune", code=2))
     apply = (f"{node.build}/presencectl --socket {node.folder}/run/admin.sock config apply "
              f"-f {node.folder}/site.yaml --prune")
     with contextlib.closing(Terminal(node.folder, f"{apply}; {apply}; cat")) as terminal:
@@ -290,7 +291,8 @@ def settings_are_written_as_yaml_allows():
       xmpp: {reach: 4000, ping_after_idle: 9m}
       auth.trusted_networks: [192.0.2.0/24, 198.51.100.0/24]"""
     config(server(), "apply", text)
-    expect("- setting xmpp" not in config(server(), "apply", text, "--prune"), "an old name")
+    pruned = config(server(), "apply", text, "--prune", "--yes")
+    expect("- setting xmpp" not in pruned, "an old name")
     expect(
         yaml.safe_load(server().ctl("config", "export").stdout)["settings"]
         == {
@@ -300,7 +302,7 @@ def settings_are_written_as_yaml_allows():
             "auth.trusted_networks": "192.0.2.0/24 198.51.100.0/24",
         }
     )
-    config(server(), "apply", "settings:", "--prune")
+    config(server(), "apply", "settings:", "--prune", "--yes")
 
 
 @case

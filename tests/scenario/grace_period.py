@@ -51,7 +51,7 @@ def seen(node):
 
 def expire_all(node):
     for name, size in SIZES.items():
-        warning = node.insist("setting", "set", name, 1).stderr
+        warning = node.insist("setting", "set", name, 1, "--yes").stderr
         expect(size in warning and "7 days" in warning, warning)
 
 
@@ -87,7 +87,7 @@ def a_wrong_retention_is_undone():
             refused = node.ctl("deleted", *verb.split(), "archive", name, may_fail=True)
             expect(refused.returncode == 1 and name in refused.stderr, refused.stderr)
         node.ctl("team", "join", "interns", "bob")
-        warning = node.ctl("archive", "keep", 1, "@interns").stderr
+        warning = node.ctl("archive", "keep", 1, "@interns", "--yes").stderr
         expect("3 messages in 1 archive" in warning and seen(node) == (0, 0, 3), warning)
 
 
@@ -95,6 +95,10 @@ def a_wrong_retention_is_undone():
 def a_terminal_asks_first():
     with with_yesterdays_chat() as (node, _), contextlib.closing(
             Terminal(node.folder, "sh")) as terminal:
+        for command in ("setting set archive.days 1", "archive keep 1 bob"):
+            script = node.ctl(*command.split(), stdin="y\n", may_fail=True)
+            expect(script.returncode == 2 and "add --yes" in script.stderr, script.stderr)
+        expect(seen(node) == (3, 1, 3), seen(node))
         for count, (answer, outcome, value) in enumerate(
                 (("", "nothing was done", "0"), ("y", "archive.days is 1", "1")), 1):
             terminal.type(f"{node.build}/presencectl --socket {node.folder}/run/admin.sock "

@@ -96,7 +96,7 @@ def the_active_directory_preset_works():
         # A move to another directory is recognized by the objectGUID.
         branch = f"OU=Branch,{BASE}"
         dc.tool("ou", "add", branch)
-        node.ctl("ldap", "update", "ad", "--search-base", f"CN=Users,{BASE}")
+        node.ctl("ldap", "update", "ad", "--search-base", f"CN=Users,{BASE}", "--yes")
         node.ctl("ldap", "add", "branch", "--server", dc.tls_uri, "--ca-certificate", dc.ca,
                  "--bind-dn", ADMINISTRATOR, "--bind-password-stdin", "--search-base", branch,
                  stdin=ADMINISTRATOR_PASSWORD)

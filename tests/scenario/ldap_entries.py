@@ -163,7 +163,7 @@ def a_move_between_directories_locks_nobody_out():
     expect(all(map(has_arrived, ("e1", "e2", "e3"))) and logs_in("e2"))
     ended(new.sync(), unchanged=4)
 
-    node().ctl("ldap", "update", old.name, "--search-base", new.base)  # now both have them
+    node().ctl("ldap", "update", old.name, "--search-base", new.base, "--yes")  # both have them
     job = ended(old.sync("--confirm-disable"), disabled=1)
     expect("is synced from the directory west" in warnings(job, new.dn("e1")), job)
     expect(has_arrived("e1"))

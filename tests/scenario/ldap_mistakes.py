@@ -46,7 +46,10 @@ def a_wrong_group_filter_is_announced_stopped_and_undone():
     unit, uids = watched_unit("traders")
     loss = "1 of 1 groups and 2 of 2 team memberships"
     ctl("ldapfilter", "add", "groups", "--filter", NOBODY)
-    expect(loss in ctl("ldap", "update", unit.name, "--group-filter", "groups").stderr)
+    update = ("ldap", "update", unit.name, "--group-filter", "groups")
+    script = node().ctl(*update, may_fail=True)
+    expect(script.returncode == 2 and loss in script.stderr, script.stderr)
+    expect(loss in ctl(*update, "--yes").stderr)
     expect(loss in ended(unit.sync(), "needs-confirmation")["message"])
     expect(loss in node().ctl("check", "ldap", may_fail=True).stdout and teams(uids[0]))
     ended(unit.sync("--confirm-disable"), unchanged=3)
@@ -55,7 +58,7 @@ def a_wrong_group_filter_is_announced_stopped_and_undone():
     expect(not ctl("ldapfilter", "update", "groups", "--filter", "(cn=traders)", "--yes").stderr)
     ended(unit.sync(), unchanged=3)
     expect(teams(uids[0]) == [unit.name] and sorted(contacts(node(), uids[2])) == uids[:2])
-    expect(loss in ctl("ldapfilter", "update", "groups", "--filter", NOBODY).stderr)
+    expect(loss in ctl("ldapfilter", "update", "groups", "--filter", NOBODY, "--yes").stderr)
 
 
 @case
@@ -82,14 +85,14 @@ def a_directory_that_finds_nobody_is_down():
     expect(tap.searches and not any(by_id in search for search in tap.searches), tap.searches)
 
     ctl("ldapfilter", "add", "nobody", "--filter", NOBODY)
-    expect("3 of 3 users" in ctl("ldap", "update", unit.name, "--filter", "nobody").stderr)
+    expect("3 of 3 users" in ctl("ldap", "update", unit.name, "--filter", "nobody", "--yes").stderr)
     expect(plain(uids[0], PASSWORD.format(uids[0])) == "temporary-auth-failure")
     expect(tokens.refresh(node(), token).ok)
-    expect("1 of 3 users" in ctl("ldapfilter", "update", "nobody", "--filter",
+    expect("1 of 3 users" in ctl("ldapfilter", "update", "nobody", "--yes", "--filter",
                                  f"(&(uid=*)(!(uid={uids[0]})))").stderr)
     expect(plain(uids[0], PASSWORD.format(uids[0])) == "not-authorized" and logs_in(uids[1]))
     expect(tokens.refresh(node(), token).json()["error"] == "invalid_grant")
-    expect("search fails" in ctl("ldap", "update", unit.name, "--search-base",
+    expect("search fails" in ctl("ldap", "update", unit.name, "--yes", "--search-base",
                                  f"ou=typo,{unit.base}").stderr)
 
 

@@ -577,7 +577,7 @@ def every_field_shows_its_drift_and_is_restored():
         for line in drift.splitlines():
             noun = line.split()[1] if line.startswith("~") else noun
             seen |= {(noun, field) for field in re.findall(r"^    (\w+): ", line)}
-        config(node, "apply", exported, "--prune")
+        config(node, "apply", exported, "--prune", "--yes")
         now = node.ctl("config", "export").stdout
         expect(now == exported, set(now.splitlines()) ^ set(exported.splitlines()))
         for noun, section in yaml.safe_load(exported).items():

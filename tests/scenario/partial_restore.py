@@ -171,7 +171,7 @@ def retention_is_named():
         node.start().ctl("user", "import", node.folder / "old.xml")
         source = back_up(node)
         (node.folder / "site.yaml").write_text("settings: {archive.days: 36}")
-        says(node.ctl("config", "apply", "-f", node.folder / "site.yaml"), 0,
+        says(node.ctl("config", "apply", "-f", node.folder / "site.yaml", "--yes"), 0,
              "warning: n1: setting archive.days")
         node.ctl("archive", "purge", "uma", "--yes")
         says(restore(node, source, "--until", "2021-01-01"), 0, "1 messages and",

@@ -139,7 +139,7 @@ def check_counts_the_rooms_without_an_archive_and_names_the_repair():
         (found,) = ctl_json(server(), "check", "rooms", "--strict")["findings"]
         return found
 
-    ctl("room", "enable-archives")  # the rooms of other cases
+    ctl("room", "enable-archives", "--yes")  # the rooms of other cases
     expect(not finding()["isNote"], finding())
     owner, reader = people("owner", "reader")
     wire = online(owner)

@@ -270,7 +270,7 @@ def a_disk_that_is_full_at_once():
         (server.folder / "data/ballast").unlink()
         # The node may be ending just now. RocksDB itself aborts when its info log fails first.
         wait_for("end or a change", lambda: server.process.poll() is not None or server.ctl(
-            "setting", "set", "archive.days", "1", may_fail=True).returncode == 0, PATIENCE_S)
+            "setting", "set", "archive.days", "1", "--yes", may_fail=True).returncode == 0, PATIENCE_S)
         code = server.stop()
         expect(code in (0, 4) or "sync_without_flush_called_" in server.tail(), "ended with", code,
                server.tail())

@@ -442,7 +442,7 @@ def a_pin_outlasts_a_restart_but_not_the_retention() -> None:
         occupant.entered(ann, room, "Ann")
         new = pin_file(ann, room, "new")
         expect((pins(ann, room), files(ann, room)) == ([new, old], ["old", "new"]))
-        own.ctl("archive", "keep", "1", room)
+        own.ctl("archive", "keep", "1", room, "--yes")
         wait_for("the retention", lambda: files(ann, room) == ["new"], 30)
         expect(pins(ann, room) == [new], pins(ann, room))
 

@@ -137,7 +137,7 @@ def settings_without_effect_say_so():
     with contextlib.closing(Cluster(0)) as cluster:
         node = begin_trial(cluster, RELEASE_0_4_0)
         words = "has no effect until the upgrade is finished on n1"
-        expect(not node.ctl("setting", "set", "deletion.grace_days", "0").stderr)
+        expect(not node.ctl("setting", "set", "deletion.grace_days", "0", "--yes").stderr)
         for name, value in (("failover.hand_over_vote", "true"), ("deletion.grace_days", "7")):
             says(node.ctl("setting", "set", name, value), 0, f"warning: {name} {words}")
             expect(f"{name} {words}" in node.ctl("check", "recommended", may_fail=True).stdout)

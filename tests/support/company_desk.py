@@ -67,19 +67,19 @@ class Desk:
                 f"cn=Traders,ou=groups,{SUFFIX}", objectClass="groupOfNames", cn="Traders",
                 member=[self.company.people[name].dn for name in TRADERS]))
         ctl("setting", "set", "compliance.record_all", "true")
-        ctl("setting", "set", "upload.keep_days", 1)
+        ctl("setting", "set", "upload.keep_days", 1, "--yes")
         ctl("ldapfilter", "add", "typo", "--filter", "(objectClass=inetOrgPersn)")
-        ctl("setting", "set", "deletion.grace_days", "--default")
+        ctl("setting", "set", "deletion.grace_days", "--default", "--yes")
         self.save_configuration("old.yaml")
         ctl("ldap", "update", "corporate", "--sync-groups", "--enterprise-groups",
             "--group-search-base", f"ou=groups,{SUFFIX}")
         ctl("ldap", "sync", "corporate")
         for name, value in SETTINGS.items():
-            ctl("setting", "set", name, value)
+            ctl("setting", "set", name, value, "--yes")
         ctl("team", "join", "Support", *map(self.address, SUPPORT))
         ctl("team", "join", "Interns", self.address("ivan"))
         ctl("archive", "keep", 2555, "@Traders")
-        ctl("archive", "keep", 1, "@Interns")
+        ctl("archive", "keep", 1, "@Interns", "--yes")
         ctl("room", "add", ROOM, "alice", "--members-only", "--team", "Traders",
             "--team", "Support")
         ctl("contact-group", "assign", "Traders", self.address("uma"))

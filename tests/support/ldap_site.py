@@ -35,7 +35,8 @@ def run(*arguments, stdin=""):
 
 def point(name, *options):
     """An update with new servers, which need the manager's password again."""
-    node().ctl("ldap", "update", name, *options, "--bind-password-stdin", stdin=MANAGER_PASSWORD)
+    node().ctl("ldap", "update", name, *options, "--yes", "--bind-password-stdin",
+               stdin=MANAGER_PASSWORD)
 
 
 class Unit:
@@ -65,7 +66,7 @@ class Unit:
     def use_filter(self):
         run("ldapfilter", "add", "staff", "--filter",
             "(&(objectClass=inetOrgPerson)(!(employeeType=left)))")
-        node().ctl("ldap", "update", self.name, "--filter", "staff")
+        node().ctl("ldap", "update", self.name, "--filter", "staff", "--yes")
 
     def point(self, *options):
         point(self.name, *options)

@@ -123,7 +123,7 @@ def archive_keep(site, rng):
     """Releases the oldest hold, if there is one."""
     subject = site.held.pop(0) if site.held else archive_subject(site, rng)
     policy = rng.choice(("standard", "standard", "off", "forever", 1, 36500))
-    site.admin(site.node(rng), "archive", "keep", policy, subject)
+    site.admin(site.node(rng), "archive", "keep", policy, subject, "--yes")
 
 
 def archive_purge(site, rng):

@@ -440,9 +440,12 @@ int cli_command_ask(const struct cli_command *command, const char *warning)
     char typed[64] = "";
 
     cli_output_error(NULL, "warning: %s", warning);
-    if (command->is_yes || !isatty(STDIN_FILENO) || !isatty(STDOUT_FILENO) ||
-        !isatty(STDERR_FILENO))
+    if (command->is_yes)
         return 0;
+    if (!isatty(STDIN_FILENO) || !isatty(STDERR_FILENO)) {
+        cli_output_error("add --yes", "this needs confirmation; nothing was done");
+        return CLI_EXIT_USAGE;
+    }
     (void)fputs("Continue? [y/N] ", stderr);
     if (read_line(stdin, typed, sizeof(typed)) &&
         (strcasecmp(typed, "y") == 0 || strcasecmp(typed, "yes") == 0))

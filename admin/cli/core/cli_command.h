@@ -134,8 +134,8 @@ bool cli_command_print(const struct cli_command *command, const void *answer);
 /* Asks the user to confirm by typing the name, unless --yes. Returns 0 or an exit code. */
 int cli_command_confirm(const struct cli_command *command, const char *what, const char *name);
 
-/* Prints a warning about a large change. On a terminal, and without --yes, asks whether to go
- * on. Returns 0 or an exit code. */
+/* Prints a warning about a large change. Without --yes, asks whether to go on, or refuses if
+ * there is no terminal. Returns 0 or an exit code. */
 int cli_command_ask(const struct cli_command *command, const char *warning);
 
 /* Reads a password from standard input, or prompts twice on the terminal. Returns 0 or an exit
