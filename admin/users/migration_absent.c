@@ -213,7 +213,9 @@ void migration_absent_list(struct rpc_call *call, const Admin__ListAbsentRequest
     p.answer = object_value_new(&admin__absent_item_list__descriptor, p.arena);
     p.answer->items =
         arena_zeroed(p.arena, (ABSENT_ITEMS + READ_SOURCE_GROUPS_MAX) * sizeof(void *));
-    const int rc = absent_fill(&p, request);
+    const int found = read_source_has_migration(p.view);
+    const int rc = found < 0 ? found : absent_fill(&p, request);
+    p.answer->has_migrated = found == 1;
     arena_done(&p.scratch);
     if (rc < 0 || p.rc < 0)
         rpc_call_fail(call, rpc_status_of_err(MIN(rc, p.rc)), NULL, "the store cannot be read");

@@ -71,6 +71,25 @@ Store__SourceRow *read_source_of_room(const struct statedb_view *view,
                            "", 0, arena);
 }
 
+int read_source_has_migration(const struct statedb_view *view)
+{
+    static const uint8_t kinds[] = {KEYSPACE_SOURCE_USER, KEYSPACE_SOURCE_CONTACTS,
+                                    KEYSPACE_SOURCE_OPTIONS, KEYSPACE_SOURCE_MEMBERS,
+                                    KEYSPACE_SOURCE_MEMBER};
+    int rc = 0;
+
+    for (size_t i = 0; i < COUNT_OF(kinds) && rc == 0; i++) {
+        CLEANUP(strbuf_done) struct strbuf prefix = {0};
+        const Store__SourceRow kind = {.key = {.len = 1, .data = UNCONST(&kinds[i])}};
+        read_source_key(&prefix, KEYSPACE_GROUP, &kind);
+        CLEANUP(read_cursor_done)
+        struct read_cursor rows = read_cursor_prefix(view, KEYSPACE_MENTIONS, &prefix, &rc);
+        if (read_cursor_next(&rows))
+            return 1;
+    }
+    return rc;
+}
+
 uint64_t read_source_item(const Store__SourceRow *row)
 {
     return keyspace_tail_u64(span_of(row->key.data, row->key.len), sizeof(uint64_t));

@@ -35,6 +35,9 @@ Store__SourceRow *read_source(const struct statedb_view *view, enum keyspace_sou
 Store__SourceRow *read_source_of_room(const struct statedb_view *view,
                                       const Store__RoomRow *room, struct arena *arena);
 
+/* Whether a migration has stored a row. Returns 1, 0 or an error. */
+int read_source_has_migration(const struct statedb_view *view);
+
 /* From level 5 on, the KEYSPACE_SOURCE_IMPORTED row with the item "" lists the contacts that
  * were created with the account. This returns the value that stands for an item's row in it. */
 uint64_t read_source_item(const Store__SourceRow *row);

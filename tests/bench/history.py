@@ -72,9 +72,8 @@ def migrate(node: Server, dump: pathlib.Path, count: int) -> float:
     """The seconds that it takes to import so many messages."""
     command = [node.build / "presencectl", "--socket", node.folder / "run/admin.sock"]
     begun = time.monotonic()
-    done = subprocess.run(
-        [*command, "migrate", "cisco", dump, "-o", "json"], capture_output=True, check=True
-    )
+    command += ["migrate", "cisco", dump, *cisco.as_of_now(), "-o", "json"]
+    done = subprocess.run(command, capture_output=True, check=True)
     took = time.monotonic() - begun
     counts = json.loads(done.stdout)["counts"]["messages"]
     expect(counts["imported"] == count, counts)

@@ -102,7 +102,7 @@ def migrate(nodes, files):
     """The report, the seconds, and the peak PSS of each node and of presencectl in KiB."""
     node, peaks, begun = nodes.leader(), {}, time.monotonic()
     command = [node.build / "presencectl", "--socket", node.folder / "run/admin.sock"]
-    command += ["migrate", "cisco"]
+    command += ["migrate", "cisco", *cisco.as_of_now()]
     with open(node.folder / "report.json", "w+") as report:
         process = subprocess.Popen([*command, *files, "-o", "json"], stdout=report)
         while process.poll() is None:

@@ -123,6 +123,7 @@ def dumps():
 
 
 def migrate(*arguments, status=0):
+    arguments = (*cisco.as_of_now(), *arguments)
     done = server().ctl("migrate", "cisco", *arguments, "-o", "json", may_fail=True)
     expect(done.returncode == status, done.returncode, done.stdout, done.stderr)
     return json.loads(done.stdout)

@@ -18,6 +18,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 import requests
 from cases import case, expect
+from cisco_database import as_of_now
 from clusterwork import OK, REFUSED, USAGE, says
 from jobs import contacts, document, ended, report, user
 from server import DOMAIN, Server
@@ -87,7 +88,7 @@ def tar(members):
 
 
 def migrate(*arguments):
-    return document(node(), "migrate", "cisco", *arguments)
+    return document(node(), "migrate", "cisco", *as_of_now(), *arguments)
 
 
 def counted(result, column):
@@ -113,7 +114,7 @@ def a_bad_archive_changes_nothing():
         (b"USER ID\nann\n", "not a complete TAR archive"),
         (gzip.compress(huge.tobuf() + bytes(1 << 20)), "more than 2 GiB"),
     ):
-        says(run("migrate", "cisco", file(content, "x.tar")), REFUSED, words)
+        says(run("migrate", "cisco", *as_of_now(), file(content, "x.tar")), REFUSED, words)
     says(run("ucservice", "show", "cti-1"), REFUSED, "cti-1")
 
 
@@ -195,7 +196,7 @@ def bad_rows_of_an_export_name_their_file_and_line():
         "enduser.csv": 'USER ID,STATUS,PIN\nbad1,1,"two\nlines"\nbad2,7,\n',
     }
     says(
-        run("migrate", "cisco", file(tar(members), "x.tar")),
+        run("migrate", "cisco", *as_of_now(), file(tar(members), "x.tar")),
         REFUSED,
         "x.tar:ucservice.csv:2: x: port",
         "x.tar:fgt.csv:3: x: there is no service profile missing",

@@ -47,7 +47,7 @@ def migrate(*options, at=None, **tables):
     for name, rows in tables.items():
         text = rows if isinstance(rows, str | bytes) else "".join(map(cisco.copy_text, rows))
         (folder / f"{name}.csv").write_bytes(text if isinstance(text, bytes) else text.encode())
-    return document(at, "migrate", "cisco", folder, *options)
+    return document(at, "migrate", "cisco", folder, *cisco.as_of_now(), *options)
 
 
 def counted(report, column="imported"):
@@ -91,6 +91,9 @@ def a_ban_at_the_source_arrives_and_an_older_dump_does_not_lift_it():
     expect(counted(report) == counted(planned) == {"rooms": 1, "room members": 3}, report, planned)
     expect(301 in occupant.codes(occupant.told(bob, address, "Bob", "unavailable")))
     bob.leave()
+    (dump := node().folder / "tc_users.csv").write_text(cisco.copy_text(first["tc_users"][0]))
+    undated = node().ctl("migrate", "cisco", dump, may_fail=True)
+    expect(undated.returncode == 2 and "--as-of" in undated.stderr, undated.stderr)
     options, members = wanted = room("hr")
     expect(options["membersOnly"] and (options["subject"], members) == ("Autumn", AUTUMN), wanted)
     expect_notes(migrate("--as-of", "2020-09-30", **first), "a newer dump")

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The tables of the external database of Cisco IM and Presence, and rows for them."""
 
+import datetime
 import re
 from xml.sax.saxutils import escape
 
@@ -101,3 +102,8 @@ def copy_text(row):
     """A line of COPY's text format."""
     escapes = str.maketrans({"\\": "\\\\", "\t": "\\t", "\n": "\\n", "\r": "\\r"})
     return "\t".join("\\N" if v is None else str(v).translate(escapes) for v in row) + "\n"
+
+
+def as_of_now():
+    """The option of `migrate cisco` for files that were dumped just now."""
+    return "--as-of", datetime.datetime.now(datetime.UTC).isoformat()

@@ -9,6 +9,8 @@
 #include "base/sys/monoclock.h"
 #include "base/table/pgcopy.h"
 #include "base/util/cleanup.h"
+#include "presenced/admin/v1/migration.rpc.h"
+#include "proto/rpc/rpc_status.h"
 
 enum {
     MIGRATION_LISTED_MAX = 1000, /* refusals, and distinct reasons; --report has all */
@@ -48,6 +50,26 @@ void migration_progress(struct migration *m, const char *what, uint64_t done, ui
     m->has_progress_line = is_terminal;
 }
 
+/* Only the first migration may take the present time for the files' date. */
+static void migration_expect_first(struct migration *m)
+{
+    CLEANUP(cli_client_reply_done) struct cli_reply reply = {0};
+    Admin__ListAbsentRequest request = ADMIN__LIST_ABSENT_REQUEST__INIT;
+
+    request.as_of_us = m->as_of_us;
+    request.page_size = 1;
+    const Admin__AbsentItemList *page =
+        CLI_TRY(m->command->client, MigrationService_ListAbsent, &request, &reply);
+    if (reply.status != RPC_STATUS_OK && reply.status != RPC_STATUS_UNIMPLEMENTED) {
+        m->exit_code = cli_command_fail(m->command, &reply);
+    } else if (reply.status == RPC_STATUS_OK && page->has_migrated) {
+        migration_fail(m, (struct migration_place){"--as-of", 0},
+                       "a migration has run before, so give the time when these files were "
+                       "exported; old files would otherwise undo newer changes");
+        m->exit_code = CLI_EXIT_USAGE;
+    }
+}
+
 /* A date in the future would make all later dumps look older. */
 static void migration_read_date(struct migration *m)
 {
@@ -56,8 +78,10 @@ static void migration_read_date(struct migration *m)
     const struct migration_place at = {"--as-of", 0};
 
     m->as_of_us = monoclock_wall_us();
-    if (!given)
+    if (!given) {
+        migration_expect_first(m);
         return;
+    }
     strbuf_printf(&text, "%s%s", given,
                   strlen(given) == strlen("2027-03-01") ? " 00:00:00" : "");
     if (pgcopy_time(strbuf_span(&text), &m->as_of_us) < 0 || m->as_of_us == 0)
