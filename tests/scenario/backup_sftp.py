@@ -5,6 +5,7 @@
 import contextlib
 import functools
 import pathlib
+import re
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
@@ -61,6 +62,23 @@ def hardened_and_old_servers_work_with_any_of_their_host_keys():
             for fingerprint in server.fingerprints:
                 error = back_up(server, fingerprint)
                 expect(error is None, settings, key_types, error)
+
+
+@case
+def every_file_and_folder_is_synced():
+    logging = "ForceCommand /usr/lib/openssh/sftp-server -e -l VERBOSE 2>>sftp.log"
+    with contextlib.closing(sshd.Sshd(logging)) as server:
+        expect(back_up(server, server.fingerprint) is None)
+        log = (server.home / "sftp.log").read_text()
+        calls = re.findall(r'^(fsync|rename) (?:old )?"(.*?)"(?: new "(.*)")?', log, re.MULTILINE)
+        renames = [at for at, call in enumerate(calls) if call[0] == "rename"]
+        expect(len(renames) > 3, log)
+        for at in renames:
+            _, old, new = calls[at]
+            wanted = [old, new.rpartition("/")[0] + "/"]
+            expect([calls[at - 1][1], calls[at + 1][1]] == wanted, calls[at - 1 : at + 2])
+    with contextlib.closing(sshd.Sshd("ForceCommand internal-sftp -P fsync")) as server:
+        expect(back_up(server, server.fingerprint) is None, "a server without fsync")
 
 
 @case

@@ -8,6 +8,7 @@
 #include "cluster/services/repository/ssh_conn.h"
 
 #define FINGERPRINT_PREFIX "SHA256:"
+#define SFTP_FSYNC         "fsync@openssh.com"
 
 enum {
     SFTP_FINGERPRINT_SIZE = 50, /* the prefix and 43 digits of Base64 */
@@ -22,12 +23,13 @@ enum {
     SFTP_FULL_SIZE = 4 << 20,   /* with fewer bytes free, a failed write counts as "full" */
 };
 
-enum { SFTP_OK, SFTP_EOF, SFTP_NO_SUCH_FILE, SFTP_DENIED, SFTP_FAILURE };
+enum { SFTP_OK, SFTP_EOF, SFTP_NO_SUCH_FILE, SFTP_DENIED, SFTP_FAILURE, SFTP_UNSUPPORTED = 8 };
 enum { SFTP_OPEN_READ = 1, SFTP_OPEN_WRITE = 2, SFTP_OPEN_CREATE = 8, SFTP_OPEN_TRUNCATE = 16 };
 
 struct sftp {
     struct ssh_conn *conn; /* NULL: none */
     uint32_t silence_ms;
+    bool can_sync;      /* the server offers SFTP_FSYNC */
     uint32_t read_size; /* lowered for a server that answers with less */
     char response[SFTP_RESPONSE_MAX];
     char window[SFTP_WINDOW_SIZE];
@@ -159,11 +161,18 @@ static int sftp_exchange(struct sftp_call *c, enum sftp_packet_type wanted)
 static int sftp_connect(struct sftp_call *c)
 {
     strbuf_clear(&c->handle);
-    const int rc = ssh_conn_open(c->target, &c->sftp->conn);
+    int rc = ssh_conn_open(c->target, &c->sftp->conn);
     if (rc < 0)
         return rc;
     sftp_begin(c, SFTP_PACKET_INIT, SFTP_VERSION);
-    return sftp_exchange(c, SFTP_PACKET_VERSION);
+    rc = sftp_exchange(c, SFTP_PACKET_VERSION);
+    c->sftp->can_sync = false;
+    while (rc == 0 && c->response.rest.size > 0 && !c->response.is_short) {
+        const struct span extension = sftp_packet_take_string(&c->response);
+        const struct span version = sftp_packet_take_string(&c->response);
+        c->sftp->can_sync |= span_is(extension, SFTP_FSYNC) && span_is(version, "1");
+    }
+    return rc;
 }
 
 /* Runs a step. After a failure the connection is dropped, unless the step has read every
@@ -219,6 +228,36 @@ static int sftp_close_handle(struct sftp_call *c)
     return sftp_exchange(c, SFTP_PACKET_STATUS);
 }
 
+static int sftp_sync_handle(struct sftp_call *c)
+{
+    sftp_begin(c, SFTP_PACKET_EXTENDED, 0);
+    sftp_packet_add_string(&c->request, SPAN(SFTP_FSYNC));
+    strbuf_add(&c->request, strbuf_span(&c->handle));
+    c->sftp->silence_ms = SFTP_STALL_MS; /* the server may have much to write */
+    const int rc = sftp_exchange(c, SFTP_PACKET_STATUS);
+    return c->status == SFTP_UNSUPPORTED ? 0 : rc;
+}
+
+/* Makes the names in the folder that holds a path durable. OpenSSH opens a folder like a file;
+ * other servers may refuse that. */
+static int sftp_sync_parent(struct sftp_call *c, struct span path)
+{
+    if (!c->sftp->can_sync)
+        return 0;
+    while (path.size > 0 && path.ptr[path.size - 1] != '/')
+        path.size--;
+    sftp_begin(c, SFTP_PACKET_OPEN, 0);
+    sftp_add_path(c, path);
+    sftp_packet_add_number(&c->request, SFTP_OPEN_READ, 4);
+    sftp_packet_add_number(&c->request, 0, 4);
+    int rc = sftp_exchange(c, SFTP_PACKET_HANDLE);
+    if (rc < 0)
+        return c->status == SFTP_OK ? rc : 0;
+    sftp_packet_add_string(&c->handle, sftp_packet_take_string(&c->response));
+    rc = sftp_sync_handle(c);
+    return rc < 0 && c->status == SFTP_OK ? rc : sftp_close_handle(c);
+}
+
 /* Creates the file and the folders above it. */
 static int sftp_create(struct sftp_call *c)
 {
@@ -227,10 +266,13 @@ static int sftp_create(struct sftp_call *c)
     if (rc != ERR_NOT_FOUND)
         return rc;
     for (const char *end = strchr(c->path, '/'); end; end = strchr(end + 1, '/')) {
+        const struct span folder = span_of(c->path, (size_t)(end - c->path));
         sftp_begin(c, SFTP_PACKET_MKDIR, 0);
-        sftp_add_path(c, span_of(c->path, (size_t)(end - c->path)));
+        sftp_add_path(c, folder);
         sftp_add_permissions(c, 0700);
-        const int made = sftp_exchange(c, SFTP_PACKET_STATUS);
+        int made = sftp_exchange(c, SFTP_PACKET_STATUS);
+        if (made == 0)
+            made = sftp_sync_parent(c, folder);
         if (made < 0 && c->status == SFTP_OK) /* a refusal may mean that it exists */
             return made;
     }
@@ -258,6 +300,8 @@ static int sftp_write_window(struct sftp_call *c)
     }
     while (rc == 0 && count-- > 0)
         rc = sftp_receive(c, SFTP_PACKET_STATUS);
+    if (rc == 0 && c->is_last && c->sftp->can_sync)
+        rc = sftp_sync_handle(c);
     return rc == 0 && c->is_last ? sftp_close_handle(c) : rc;
 }
 
@@ -365,12 +409,13 @@ static int sftp_rename_step(struct sftp_call *c)
     sftp_begin(c, SFTP_PACKET_RENAME, 0);
     sftp_add_path(c, span_text(c->path));
     sftp_add_path(c, span_text(c->new_path));
-    const int rc = sftp_exchange(c, SFTP_PACKET_STATUS);
-    if (rc != ERR_NOT_FOUND || !c->is_repeated)
-        return rc;
-    sftp_begin(c, SFTP_PACKET_STAT, 0);
-    sftp_add_path(c, span_text(c->new_path));
-    return sftp_exchange(c, SFTP_PACKET_ATTRS);
+    int rc = sftp_exchange(c, SFTP_PACKET_STATUS);
+    if (rc == ERR_NOT_FOUND && c->is_repeated) {
+        sftp_begin(c, SFTP_PACKET_STAT, 0);
+        sftp_add_path(c, span_text(c->new_path));
+        rc = sftp_exchange(c, SFTP_PACKET_ATTRS);
+    }
+    return rc < 0 ? rc : sftp_sync_parent(c, span_text(c->new_path));
 }
 
 static int sftp_rename(struct target *t, const char *from, const char *to)
