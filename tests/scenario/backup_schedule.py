@@ -19,6 +19,7 @@ import clusterwork
 import sshd
 from cases import Skip, case, expect, wait_for
 from clusterwork import DEGRADED, REFUSED, USAGE, Writer, cluster, says
+from node_time import pass_time
 from people import bare
 from server import Server
 from uploads import expect_downloads, upload
@@ -354,6 +355,23 @@ def damage_is_named_and_repaired():
         node.ctl("cluster", "verify", target, *WRONG, "--backup", first["name"])
     with schedule("damaged", target=target):
         fails(node, ("backup", "run"), "wrong passphrase")
+
+
+@case
+def damage_is_found_within_a_week():
+    with blank(passes_time=True) as node:
+        node.start().add_users("alice")
+        upload(node, signed_in(node, "alice"), b"a contract" * 100)
+        (target := folder / "weekly").mkdir()
+        node.ctl("backupschedule", "add", "weekly", "--target", target, *PASSPHRASE)
+        take(node)
+        (damaged,) = objects(target, "uploads")
+        flip(damaged)
+        pass_time([node], 7 * 86400)
+        failed = wait_for("the verification", lambda: status(node).get("lastVerification"), 60)
+        expect(damaged.name in failed["error"], failed)
+        take(node)
+        says(node.ctl("cluster", "verify", target, *PASSPHRASE), 0, "1 uploaded files")
 
 
 @case

@@ -7,6 +7,7 @@ enum {
     PLAN_FIRST_SUNDAY_S = 3 * 86400, /* so that a weekly backup falls on a Sunday */
     PLAN_RETRY_S = 600,
     PLAN_CLOCK_ERROR_S = 3600,
+    PLAN_VERIFY_S = 6 * 86400 + 43200, /* less than a week, since a verification takes time */
 };
 
 bool backup_plan_parse_time(const char *text, uint32_t *ret_seconds)
@@ -39,6 +40,19 @@ uint64_t backup_plan_next_us(const Admin__BackupSchedule *schedule,
 uint64_t backup_plan_retry_us(const Admin__BackupSchedule *schedule, uint64_t now_us)
 {
     return schedule->enabled ? now_us + PLAN_RETRY_S * BACKUP_PLAN_SECOND_US : 0;
+}
+
+bool backup_plan_is_unverified(const Admin__BackupSchedule *schedule,
+                               const Admin__BackupState *state, uint64_t now_us)
+{
+    const uint64_t verified_us =
+        state->last_verification ? state->last_verification->ended_us : state->created_us;
+    /* A time from a clock that was far ahead must neither stop nor repeat the verifications. */
+    const uint64_t latest_us = now_us + PLAN_CLOCK_ERROR_S * BACKUP_PLAN_SECOND_US;
+    if (!schedule->enabled || state->success_us == 0 || state->success_us > latest_us)
+        return false;
+    return verified_us > latest_us ||
+           state->success_us >= verified_us + PLAN_VERIFY_S * BACKUP_PLAN_SECOND_US;
 }
 
 uint64_t backup_plan_age_us(const Admin__BackupState *state, uint64_t now_us)

@@ -20,6 +20,11 @@ uint64_t backup_plan_next_us(const Admin__BackupSchedule *schedule,
 /* When a backup that fails now is tried again. */
 uint64_t backup_plan_retry_us(const Admin__BackupSchedule *schedule, uint64_t now_us);
 
+/* Whether the newest backup is to be verified now: it is the first that was taken about a week
+ * after the last verification. Backups share files, so damage would otherwise be passed on. */
+bool backup_plan_is_unverified(const Admin__BackupSchedule *schedule,
+                               const Admin__BackupState *state, uint64_t now_us);
+
 /* The age of the newest backup; without one, of the state. */
 uint64_t backup_plan_age_us(const Admin__BackupState *state, uint64_t now_us);
 

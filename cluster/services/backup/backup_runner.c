@@ -259,10 +259,11 @@ static uint64_t runner_preferred(const struct runner_slot *slot, const char *nam
     return row->role == STORE__NODE_ROLE__NODE_WITNESS ? 0 : row->node_id;
 }
 
-static void runner_claim(struct runner_slot *slot, const struct runner_view *v)
+/* Without a run, queues a backup if one is due, or else a verification. */
+static void runner_claim(struct runner_slot *slot, const struct runner_view *v, bool is_due)
 {
     if (!v->state->run)
-        backup_state_queue(v->state, NULL, v->arena);
+        backup_state_queue(v->state, is_due ? NULL : "", v->arena);
     Admin__BackupRun *run = v->state->run;
     if (run->is_cancelled) {
         run->error = runner_text(v, "it was cancelled");
@@ -288,7 +289,10 @@ static void runner_consider(struct runner_slot *slot, const struct runner_view *
         runner_can_be_replaced(slot) &&
         statedb_damage_is_found(replica_view(slot->runner->services->replica), NULL);
     const bool may_act = v->is_ready && !is_damaged && !egress_refusal(EGRESS_ACT);
-    const bool is_waiting = may_act && (v->state->run || (next_us > 0 && next_us <= now_us));
+    const bool is_due = next_us > 0 && next_us <= now_us;
+    const bool is_waiting =
+        may_act &&
+        (v->state->run || is_due || backup_plan_is_unverified(v->schedule, v->state, now_us));
     if (!is_waiting || v->state->version != slot->seen_version) {
         slot->seen_version = v->state->version;
         slot->seen_ms = now_ms;
@@ -300,7 +304,7 @@ static void runner_consider(struct runner_slot *slot, const struct runner_view *
                  backup_plan_wait_ms(v->schedule, v->state,
                                      runner_preferred(slot, v->schedule->preferred_node),
                                      v->self))
-        runner_claim(slot, v);
+        runner_claim(slot, v, is_due);
 }
 
 static void runner_free_slot(struct runner_slot *slot)

@@ -98,10 +98,42 @@ static void each_node_waits_its_turn(void **unused)
     }
 }
 
+static void a_backup_is_verified_each_week(void **unused)
+{
+    static const struct {
+        const char *name;
+        uint64_t verified, taken; /* hours after the schedule began; 0: never */
+        bool is_enabled, is_unverified;
+    } rows[] = {
+        {"there is no backup", 0, 0, true, false},
+        {"the sixth day", 0, 144, true, false},
+        {"the seventh day", 0, 168, true, true},
+        {"a disabled schedule", 0, 168, false, false},
+        {"just verified", 170, 168, true, false},
+        {"a week later, although that took two hours", 170, 336, true, true},
+        {"verified by a clock that was ahead", 9000, 336, true, true},
+        {"taken by a clock that was ahead", 170, 9000, true, false},
+    };
+    const uint64_t hour_us = 3600 * BACKUP_PLAN_SECOND_US;
+    (void)unused;
+    for (size_t i = 0; i < COUNT_OF(rows); i++) {
+        Admin__BackupSchedule s = schedule_of(DAY);
+        Admin__BackupState state = ADMIN__BACKUP_STATE__INIT;
+        Admin__BackupRun run = ADMIN__BACKUP_RUN__INIT;
+        s.enabled = rows[i].is_enabled;
+        run.ended_us = rows[i].verified * hour_us;
+        state.last_verification = rows[i].verified ? &run : NULL;
+        state.success_us = rows[i].taken * hour_us;
+        if (backup_plan_is_unverified(&s, &state, 400 * hour_us) != rows[i].is_unverified)
+            fail_msg("%s", rows[i].name);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(the_next_backup_time),
                                        cmocka_unit_test(overdue_after_two_intervals),
-                                       cmocka_unit_test(each_node_waits_its_turn)};
+                                       cmocka_unit_test(each_node_waits_its_turn),
+                                       cmocka_unit_test(a_backup_is_verified_each_week)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
