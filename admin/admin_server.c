@@ -202,7 +202,7 @@ static int server_open_tls(struct admin_server *s, struct strbuf *why)
     s->home.is_loopback =
         !node->listeners.admin.is_public && is_loopback(node->listeners.admin.address);
     const struct listener_limits limits = {.connections_max = TCP_CONNECTIONS_MAX,
-                                           .is_for_node = true};
+                                           .budget = FD_BUDGET_ADMIN};
     rc =
         listener_open(s->loop, node->listeners.admin.bind, (uint16_t)node->listeners.admin.port,
                       &limits, admin_conn_accepted_tcp, &s->home, &s->tcp);
@@ -221,7 +221,7 @@ static int server_open_local(struct admin_server *s, struct strbuf *why)
     CLEANUP(strbuf_done) struct strbuf path = {0};
     node_config_socket(s->config.node, &path);
     const struct listener_limits limits = {.connections_max = LOCAL_CONNECTIONS_MAX,
-                                           .is_for_node = true};
+                                           .budget = FD_BUDGET_SOCKET};
     const int rc = listener_open_unix(s->loop, path.data, SOCKET_MODE, &limits,
                                       admin_conn_accepted_local, &s->home, &s->local);
     if (rc < 0) {

@@ -12,7 +12,6 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "base/sys/fd_budget.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
@@ -89,7 +88,7 @@ static void listener_rest(struct listener *l)
 static void listener_hand_over(struct listener *l, int fd, const struct sockaddr_storage *peer)
 {
     const int on = 1;
-    if (!fd_budget_admits(fd, l->limits.is_for_node ? FD_BUDGET_NODE : FD_BUDGET_CLIENT)) {
+    if (!fd_budget_admits(fd, l->limits.budget)) {
         listener_reset(fd);
         return;
     }

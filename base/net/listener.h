@@ -15,6 +15,7 @@
 #include <sys/types.h>
 
 #include "base/event/loop.h"
+#include "base/sys/fd_budget.h"
 
 struct listener; /* opaque */
 
@@ -26,9 +27,9 @@ enum {
 
 /* 0 means no limit unless noted. All zero, or NULL, is fine. */
 struct listener_limits {
-    uint32_t connections_max;    /* concurrent; requires listener_release() */
-    uint32_t accepts_per_turn;   /* 0: LISTENER_ACCEPTS_PER_TURN */
-    bool is_for_node;            /* FD_BUDGET_NODE rather than FD_BUDGET_CLIENT */
+    uint32_t connections_max;  /* concurrent; requires listener_release() */
+    uint32_t accepts_per_turn; /* 0: LISTENER_ACCEPTS_PER_TURN */
+    enum fd_budget_class budget;
     uint32_t accepts_per_second; /* allows a burst of one second's worth */
 };
 

@@ -29,8 +29,12 @@ unsigned fd_budget_store(void)
 
 unsigned fd_budget_max(enum fd_budget_class which)
 {
-    const unsigned kept =
-        which == FD_BUDGET_CLIENT ? MIN(budget_limit / 8, (unsigned)BUDGET_NODE_MAX) : 0;
+    /* The part of the node's reserve that is kept from each class. */
+    static const unsigned eighths[] = {[FD_BUDGET_CLIENT] = 8,
+                                       [FD_BUDGET_ADMIN] = 4,
+                                       [FD_BUDGET_NODE] = 1,
+                                       [FD_BUDGET_SOCKET] = 0};
+    const unsigned kept = MIN(budget_limit / 8, (unsigned)BUDGET_NODE_MAX) * eighths[which] / 8;
     return budget_limit - fd_budget_store() - kept;
 }
 

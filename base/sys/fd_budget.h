@@ -9,7 +9,10 @@
 
 enum fd_budget_class {
     FD_BUDGET_CLIENT, /* connections of clients and other servers, and their files */
-    FD_BUDGET_NODE,   /* links, administrators and outgoing connections, which get more */
+    /* Each further class gets more, so that the ones before it cannot lock it out. */
+    FD_BUDGET_ADMIN,  /* the admin port */
+    FD_BUDGET_NODE,   /* links and outgoing connections */
+    FD_BUDGET_SOCKET, /* the admin socket */
 };
 
 /* limit: of open files. Without this call, everything is admitted. */

@@ -461,7 +461,7 @@ static void link_server_end(struct link_server *s)
 int link_server_open(const struct link_server_config *config, struct link_server **ret_server)
 {
     const struct listener_limits limits = {.connections_max = LINK_SERVER_CONNECTIONS_MAX,
-                                           .is_for_node = true,
+                                           .budget = FD_BUDGET_NODE,
                                            .accepts_per_second = LINK_SERVER_ACCEPTS_MAX};
     CLEANUP(mem_release) struct link_server *s = mem_zeroed(1, sizeof(*s));
     s->config = *config;

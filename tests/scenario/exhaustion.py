@@ -184,6 +184,11 @@ def connections_leave_the_store_its_descriptors():
             with contextlib.suppress(ConnectionResetError):
                 connections.enter_context(node.connect(port, LIMIT_S))
         wait_for("refusals", lambda: metric(node, "fd_refusals_total") >= 200)
+        with contextlib.ExitStack() as idle:
+            for port in (9443, 7500) * 60:
+                with contextlib.suppress(ConnectionResetError):
+                    idle.enter_context(node.connect(port, LIMIT_S))
+            node.ctl("node", "list")
         (node.folder / "passphrase").write_text("correct horse battery staple\n")
         node.ctl("cluster", "backup", node.folder / "backup", "--passphrase-file",
                  node.folder / "passphrase")  # flushes the store

@@ -7,8 +7,10 @@ static void clients_leave_the_node_and_the_store_their_shares(void **state)
 {
     (void)state;
     static const struct {
-        unsigned limit, client, node;
-    } rows[] = {{400, 217, 267}, {20000, 16928, 17440}, {262144, 259072, 259584}};
+        unsigned limit, client, admin, node, socket;
+    } rows[] = {{400, 217, 242, 261, 267},
+                {20000, 16928, 17184, 17376, 17440},
+                {262144, 259072, 259328, 259520, 259584}};
 
     assert_true(fd_budget_admits(1000000, FD_BUDGET_CLIENT));
     assert_false(fd_budget_was_short());
@@ -18,7 +20,9 @@ static void clients_leave_the_node_and_the_store_their_shares(void **state)
         assert_false(fd_budget_admits((int)rows[i].client, FD_BUDGET_CLIENT));
         assert_true(fd_budget_admits((int)rows[i].node - 1, FD_BUDGET_NODE));
         assert_false(fd_budget_admits((int)rows[i].node, FD_BUDGET_NODE));
-        assert_int_equal(fd_budget_store(), rows[i].limit - rows[i].node);
+        assert_int_equal(fd_budget_max(FD_BUDGET_ADMIN), rows[i].admin);
+        assert_int_equal(fd_budget_max(FD_BUDGET_SOCKET), rows[i].socket);
+        assert_int_equal(fd_budget_store(), rows[i].limit - rows[i].socket);
     }
     assert_true(fd_budget_was_short());
 }
