@@ -12,6 +12,7 @@
 #include "base/util/err.h"
 #include "base/util/utc_time.h"
 #include "base/util/utf8_char.h"
+#include "base/util/utf8_control.h"
 
 enum { LOG_NODE_MAX = 63 };
 
@@ -46,14 +47,6 @@ static struct span sentence_module(const char *sentence)
     return colon < all.size ? span_first(all, colon) : span_of(sentence, 0);
 }
 
-/* Control characters, line separators and bidirectional formatting characters. */
-static bool log_is_unsafe(uint32_t character)
-{
-    return character < ' ' || (character >= 0x7f && character < 0xa0) ||
-           (character >= 0x2028 && character <= 0x202e) ||
-           (character >= 0x2066 && character <= 0x2069);
-}
-
 /* Appends a quoted string that is valid UTF-8 in both formats. Invalid bytes and unsafe
  * characters become \xNN, byte by byte (in JSON the backslash itself is escaped). */
 static void line_add_quoted(struct strbuf *out, enum log_format format, struct span text)
@@ -65,7 +58,7 @@ static void line_add_quoted(struct strbuf *out, enum log_format format, struct s
     while (left.size > 0) {
         uint32_t character = 0;
         size_t size = utf8_char_size(left, &character);
-        const bool is_plain = size > 0 && !log_is_unsafe(character);
+        const bool is_plain = size > 0 && !utf8_control_is_unsafe(character);
         size = size ? size : 1;
         if (is_plain) {
             if (character == '"' || character == '\\')

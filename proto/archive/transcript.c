@@ -6,14 +6,9 @@
 #include "base/util/cleanup.h"
 #include "base/util/utc_time.h"
 #include "base/util/utf8.h"
+#include "base/util/utf8_control.h"
 
 enum { TRANSCRIPT_EXTENSION_MAX = 12 };
-
-static bool transcript_is_printable(uint32_t c)
-{
-    return c >= ' ' && !(c >= 0x7f && c <= 0x9f) && !(c >= 0x2028 && c <= 0x202e) &&
-           !(c >= 0x2066 && c <= 0x2069);
-}
 
 static void transcript_replace(struct span text, const char *also, const char *by,
                                struct strbuf *out)
@@ -21,7 +16,7 @@ static void transcript_replace(struct span text, const char *also, const char *b
     while (text.size > 0) {
         uint32_t c = 0;
         const size_t size = utf8_char_size(text, &c);
-        if (size > 0 && transcript_is_printable(c) && !(size == 1 && strchr(also, (int)c)))
+        if (size > 0 && !utf8_control_is_unsafe(c) && !(size == 1 && strchr(also, (int)c)))
             strbuf_add(out, span_first(text, size));
         else
             strbuf_add_text(out, c == '\t' ? " " : by);

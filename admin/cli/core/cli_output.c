@@ -10,7 +10,10 @@
 #include <time.h>
 #include <yaml.h>
 
+#include "base/util/cleanup.h"
 #include "base/util/mem.h"
+#include "base/util/utf8.h"
+#include "base/util/utf8_control.h"
 
 enum { COLUMNS_MAX = 24 };
 
@@ -26,6 +29,23 @@ void cli_output_setup(void)
     if (!locale || strcmp(setlocale(LC_CTYPE, NULL), "C") == 0 ||
         strcmp(setlocale(LC_CTYPE, NULL), "POSIX") == 0)
         (void)setlocale(LC_CTYPE, "C.UTF-8");
+}
+
+/* A copy with '?' for each control character, bidirectional character and invalid byte, so that
+ * untrusted text can neither control the terminal, nor forge or reorder a line. */
+static char *output_make_safe(const char *text)
+{
+    char *safe = mem_zeroed(strlen(text) + 1, 1), *end = safe;
+    for (struct span rest = span_text(text); rest.size > 0;) {
+        uint32_t c = 0;
+        const size_t size = utf8_char_size(rest, &c);
+        if (size == 0 || utf8_control_is_unsafe(c) || utf8_control_is_mark(c))
+            *end++ = '?';
+        else
+            end = mempcpy(end, rest.ptr, size);
+        rest = span_from(rest, size ? size : 1);
+    }
+    return safe;
 }
 
 /* ---- JSON and YAML -------------------------------------------------------------------- */
@@ -130,9 +150,12 @@ struct cli_table *cli_output_table(const char *const *headers, size_t count)
 void cli_output_row(struct cli_table *t, const char *const *cells)
 {
     struct libscols_line *line = scols_table_new_line(t->table, NULL);
-    for (size_t i = 0; line && i < t->count; i++)
-        if (t->columns[i])
-            (void)scols_line_set_column_data(line, t->columns[i], cells[i][0] ? cells[i] : "-");
+    for (size_t i = 0; line && i < t->count; i++) {
+        if (!t->columns[i])
+            continue;
+        CLEANUP(mem_release) char *safe = output_make_safe(cells[i][0] ? cells[i] : "-");
+        (void)scols_line_set_column_data(line, t->columns[i], safe);
+    }
 }
 
 void cli_output_print(struct cli_table *t)
@@ -145,15 +168,10 @@ void cli_output_print(struct cli_table *t)
 
 /* ---- Errors and cells ----------------------------------------------------------------- */
 
-/* Replaces C0 and C1 control characters by '?', so that untrusted text can neither control the
- * terminal nor forge a line. */
 static void print_safe(const char *text, FILE *to)
 {
-    for (const unsigned char *c = (const unsigned char *)text; *c; c++) {
-        const bool is_c1 = c[0] == 0xc2 && c[1] >= 0x80 && c[1] < 0xa0;
-        (void)fputc(is_c1 || *c < ' ' || *c == 0x7f ? '?' : *c, to);
-        c += is_c1;
-    }
+    CLEANUP(mem_release) char *safe = output_make_safe(text);
+    (void)fputs(safe, to);
 }
 
 void cli_output_line(const char *format, ...)

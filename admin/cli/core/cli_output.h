@@ -17,7 +17,7 @@ void cli_output_setup(void);
 void cli_output_json(json_t *json, enum cli_format format);
 
 /* A table. Headers are printed even to a pipe; one that begins with '>' aligns its column
- * right, and NULL omits it. */
+ * right, and NULL omits it. Control and bidirectional characters in cells are replaced. */
 struct cli_table;
 struct cli_table *cli_output_table(const char *const *headers, size_t count);
 void cli_output_row(struct cli_table *t, const char *const *cells); /* copied */
