@@ -61,6 +61,12 @@ static void file_service_prefer(const struct node_view *view, bool is_remote, ui
     }
 }
 
+static bool file_service_may_hold(const struct node_view *view, const Store__NodeRow *row)
+{
+    return row->node_id != view->self && row->role != STORE__NODE_ROLE__NODE_WITNESS &&
+           !row->is_removed;
+}
+
 /* The other reachable nodes that store files, which excludes witnesses. */
 static size_t file_service_nodes(const struct file_service *service, struct span id,
                                  uint64_t ret_nodes[FILE_PULL_SOURCES_MAX])
@@ -69,8 +75,7 @@ static size_t file_service_nodes(const struct file_service *service, struct span
     size_t count = 0;
     for (size_t i = 0; i < view->row_count && *service->links; i++) {
         const Store__NodeRow *row = view->rows[i];
-        if (row->node_id != view->self && row->role != STORE__NODE_ROLE__NODE_WITNESS &&
-            !row->is_removed && count < FILE_PULL_SOURCES_MAX &&
+        if (file_service_may_hold(view, row) && count < FILE_PULL_SOURCES_MAX &&
             links_is_up(*service->links, row->node_id))
             ret_nodes[count++] = row->node_id;
     }
@@ -154,9 +159,20 @@ static void ask_refused(struct message *self)
     ask_answer(CONTAINER_OF(self, struct file_service_ask, message), ERR_CLOSED);
 }
 
+/* The number of other full nodes. */
+static size_t ask_count_holders(const struct node_view *view)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < view->row_count; i++)
+        count += file_service_may_hold(view, view->rows[i]);
+    return count;
+}
+
 static void ask_fetched(int rc, void *arg)
 {
-    ask_answer(arg, rc);
+    struct file_service_ask *ask = arg;
+    const bool has_asked_all = ask->node_count >= ask_count_holders(ask->service->view);
+    ask_answer(ask, rc == ERR_NOT_FOUND && !has_asked_all ? ERR_CLOSED : rc);
 }
 
 static void ask_mark(uv_work_t *work)
@@ -267,10 +283,10 @@ static void ask_arrived(struct message *self, void *owner)
     struct file_service_ask *ask = CONTAINER_OF(self, struct file_service_ask, message);
     const struct span id = span_of(ask->id, sizeof(ask->id));
     (void)owner;
+    ask->node_count = file_service_nodes(ask->service, id, ask->nodes);
     if (ask->op == FILE_SERVICE_SHARE) {
         ask->node_at = ask->retry_count = 0;
         ask->is_copied = false;
-        ask->node_count = file_service_nodes(ask->service, id, ask->nodes);
         ask_share(ask);
         return;
     }

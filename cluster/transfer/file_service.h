@@ -46,7 +46,8 @@ struct file_service {
 };
 
 enum file_service_op {
-    FILE_SERVICE_FETCH, /* get a local copy; ERR_NOT_FOUND: no reachable node has it */
+    /* Get a local copy. ERR_NOT_FOUND: no node has it. ERR_CLOSED: a silent one may have it. */
+    FILE_SERVICE_FETCH,
     /* Copy the file to another node. ERR_EXISTS: that node has a different file with this id.
      * ERR_NOT_FOUND: there is no node to copy it to; upload_repair.h does it later.
      * ERR_TIMEOUT: this site has neither another site nor a leader, so it may be the lost one.
