@@ -68,6 +68,7 @@
 #include "admin/users/retraction_steps.h"
 #include "admin/users/room_check.h"
 #include "cluster/services/backup/backup_module.h"
+#include "cluster/services/backup/upload_download.h"
 #include "cluster/services/backup/upload_repair.h"
 #include "cluster/services/backup/upload_restore.h"
 #include "cluster/services/directory/directory_group_rpc.h"
@@ -168,6 +169,7 @@ static const struct services_module *const modules[] = {
     &authority_module,
     &disk_monitor_module,
     &backup_module,
+    &upload_download_module,
     &upload_restore_module,
     &upload_repair_module,
     &audit_syslog_module,

@@ -40,10 +40,10 @@ verbs, _COMMAND_ *--help* a command's options, and *--help-all* every command.
 	Wait until the next node may be restarted: all are up and have caught up, and none is
 	drained or failed over. After the timeout the exit status is 4, or 3 without an answer.
 
-*cluster backup* _FILE_ --passphrase-file _FILE_
+*cluster backup* _FILE_ --passphrase-file _FILE_ [--without-uploads]
 	Write an encrypted backup of the running cluster to a new file. The passphrase is the first
-	line of its file. Works on any node but a witness. Uploaded files are not included; a
-	scheduled backup has them.
+	line of its file. Works on any node but a witness. It includes the uploaded files of all
+	nodes, and exits with 4 if some may be missing.
 
 *cluster verify* _FILE_|_TARGET_ --passphrase-file _FILE_ [--backup _NAME_]
 	Read a whole backup and describe it. Needs no node. A _TARGET_ is the directory, sftp:// URL
@@ -83,9 +83,10 @@ verbs, _COMMAND_ *--help* a command's options, and *--help-all* every command.
 *node list*
 	List the members of the cluster; if they name sites, with each one's site and vote.
 
-*node remove* _NAME_ [--yes]
+*node remove* _NAME_ [--force] [--yes]
 	Remove a node permanently. It can join again only with an empty data directory. Refused if
-	the remaining nodes would have no quorum.
+	the remaining nodes would have no quorum. Without --force, a running node is removed only
+	after its uploaded files and spooled messages have another copy.
 
 *node takeover* _PARTNER_ [--yes]
 	Give this node of a pair full service without a restart. You confirm that _PARTNER_ is off.
@@ -573,7 +574,7 @@ PRESENCECTL_TOKEN
 # EXIT STATUS
 
 0 success, 1 refused, 2 usage error, 3 unreachable, 4 degraded (*cluster status*, *check*; files are
-missing from a *compliance export*) or as the command says.
+missing from a *compliance export* or a *cluster backup*) or as the command says.
 
 # SEE ALSO
 

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "admin/cli/cluster/cli_backup_uploads.h"
 #include "admin/cli/cluster/cli_tables.h"
 #include "admin/cli/cluster/cli_target.h"
 #include "admin/cli/core/cli_backup_file.h"
@@ -35,10 +36,17 @@ void cli_backup_advance(struct cli_backup_progress *p, uint64_t done)
                   cli_output_bytes(buffer, p->size), percent == 100 ? "\r\033[K" : "");
 }
 
+void cli_backup_warn_of_gap(const Admin__Backup *backup)
+{
+    if (backup->upload_gap[0])
+        cli_output_error("take a new backup once all nodes run and `check disk` passes",
+                         "warning: the backup may lack uploaded files: %s", backup->upload_gap);
+}
+
 void cli_backup_print_summary(const struct cli_command *command, const char *what,
                               const Admin__Backup *backup)
 {
-    char time[CLI_OUTPUT_CELL], size[CLI_OUTPUT_CELL];
+    char time[CLI_OUTPUT_CELL], size[CLI_OUTPUT_CELL], uploads[CLI_OUTPUT_CELL];
     Admin__Backup brief = *backup;
     brief.n_file_sizes = 0;
     brief.manifest.len = 0;
@@ -47,10 +55,20 @@ void cli_backup_print_summary(const struct cli_command *command, const char *wha
                          "no leader: the backup contains only this node's local state");
     if (cli_command_print(command, &brief))
         return;
-    (void)printf("%s %s: %s as of entry %llu, %s, %llu users, %s\n", command->args[0], what,
-                 backup->domain, (unsigned long long)backup->index,
+    (void)printf("%s %s: %s as of entry %llu, %s, %llu users, %s, %s uploaded files\n",
+                 command->args[0], what, backup->domain, (unsigned long long)backup->index,
                  cli_output_time(time, backup->taken_us), (unsigned long long)backup->users,
-                 cli_output_bytes(size, backup->size));
+                 cli_output_bytes(size, backup->size),
+                 backup->has_uploads ? cli_output_number(uploads, backup->uploads)
+                                     : "without the");
+}
+
+static int backup_report(const struct cli_command *command, const char *what,
+                         const Admin__Backup *backup)
+{
+    cli_backup_print_summary(command, what, backup);
+    cli_backup_warn_of_gap(backup);
+    return backup->upload_gap[0] ? CLI_EXIT_DEGRADED : CLI_EXIT_OK;
 }
 
 /* ---- Backup ----------------------------------------------------------------------------- */
@@ -63,15 +81,6 @@ static int backup_count_users(struct cli_command *command, uint64_t *ret_count)
     Admin__UserCounts *counts = CLI_CALL(command, UserService_Count, &request, &exit_code);
     *ret_count = counts ? counts->registered : 0;
     return exit_code;
-}
-
-static int backup_add_about(struct cli_backup_file *file, const Admin__Backup *backup)
-{
-    CLEANUP(strbuf_done) struct strbuf bytes = {0};
-    const size_t size = protobuf_c_message_get_packed_size(&backup->base);
-    protobuf_c_message_pack(&backup->base, (uint8_t *)strbuf_reserve(&bytes, size));
-    bytes.size = size;
-    return cli_backup_file_add(file, strbuf_span(&bytes), false);
 }
 
 /* Copies one file of the node's checkpoint into the backup. */
@@ -104,12 +113,18 @@ static int backup_add_file(struct cli_command *command, struct cli_backup_file *
 }
 
 static int backup_write(struct cli_command *command, struct cli_backup_file *file,
-                        const Admin__Backup *backup)
+                        Admin__Backup *backup, struct arena *arena)
 {
     struct cli_backup_progress progress = {.what = "backup", .size = backup->size};
-    int exit_code = backup_add_about(file, backup);
+    int exit_code = cli_command_flag(command, "without-uploads")
+                        ? CLI_EXIT_OK
+                        : cli_backup_uploads_announce(command, backup);
+    if (exit_code == CLI_EXIT_OK)
+        exit_code = cli_backup_file_add_message(file, &backup->base);
     for (uint32_t i = 0; i < backup->n_file_sizes && exit_code == CLI_EXIT_OK; i++)
         exit_code = backup_add_file(command, file, backup, i, &progress);
+    if (exit_code == CLI_EXIT_OK && backup->has_uploads)
+        exit_code = cli_backup_uploads_save(command, file, backup, arena);
     if (exit_code == CLI_EXIT_OK)
         exit_code = cli_backup_file_add(file, SPAN(""), true);
     return exit_code == CLI_EXIT_OK ? cli_backup_file_finish(file) : exit_code;
@@ -147,16 +162,18 @@ static int backup_try(struct cli_command *command)
     Admin__OpenBackupRequest request = ADMIN__OPEN_BACKUP_REQUEST__INIT;
     request.accepts_other_node = true;
     CLEANUP(cli_command_release)
-    Admin__Backup *backup = CLI_CALL(command, BackupService_Open, &request, &exit_code);
-    if (!backup)
+    Admin__Backup *opened = CLI_CALL(command, BackupService_Open, &request, &exit_code);
+    if (!opened)
         return exit_code;
-    backup->users = users;
-    exit_code = backup_write(command, file, backup);
-    if (exit_code == CLI_EXIT_OK && !backup->is_alone)
-        backup_record(command, backup);
-    if (exit_code == CLI_EXIT_OK)
-        cli_backup_print_summary(command, "written", backup);
-    return exit_code;
+    CLEANUP(arena_done) struct arena arena = {0};
+    Admin__Backup backup = *opened;
+    backup.users = users;
+    exit_code = backup_write(command, file, &backup, &arena);
+    if (exit_code != CLI_EXIT_OK)
+        return exit_code;
+    if (!backup.is_alone && backup.has_uploads && !backup.upload_gap[0])
+        backup_record(command, &backup);
+    return backup_report(command, "written", &backup);
 }
 
 static int cli_backup_make(struct cli_command *command)
@@ -235,6 +252,11 @@ static int backup_read_all(struct cli_backup_file *file, struct backup_tables *t
         if (exit_code == CLI_EXIT_OK)
             cli_backup_advance(&progress, progress.done + bytes.size);
     } while (exit_code == CLI_EXIT_OK && bytes.size > 0);
+    for (bool is_over = false; exit_code == CLI_EXIT_OK && !is_over;) {
+        const Admin__BackupUploadPiece *piece = NULL;
+        exit_code = cli_backup_file_next_upload(file, &piece);
+        is_over = !piece;
+    }
     return exit_code;
 }
 
@@ -278,17 +300,21 @@ static int cli_backup_verify(struct cli_command *command)
     int exit_code = cli_backup_open(command, &file);
     if (exit_code == CLI_EXIT_OK)
         exit_code = backup_verify_file(file);
-    if (exit_code == CLI_EXIT_OK)
-        cli_backup_print_summary(command, "verified", cli_backup_file_about(file));
-    return exit_code;
+    return exit_code == CLI_EXIT_OK
+               ? backup_report(command, "verified", cli_backup_file_about(file))
+               : exit_code;
 }
 
 /* ---- The verbs --------------------------------------------------------------------------- */
 
+static const struct cli_flag cli_backup_make_flags[] = {
+    {"without-uploads", NULL, "Save only the database; `check` does not count that.", NULL},
+    {0}};
+
 static const struct cli_verb backup_verbs[] = {
-    {"cluster", "backup", "FILE --passphrase-file FILE",
-     "Write an encrypted backup of the cluster.", CLI_OPTION_PASSPHRASE, 1, 1,
-     .run = cli_backup_make},
+    {"cluster", "backup", "FILE --passphrase-file FILE [--without-uploads]",
+     "Write an encrypted backup of the cluster, with its uploaded files.",
+     CLI_OPTION_PASSPHRASE, 1, 1, .run = cli_backup_make, .flags = cli_backup_make_flags},
     {"cluster", "verify", "FILE|TARGET --passphrase-file FILE [--backup NAME]",
      "Verify a backup and print a summary.", CLI_OPTION_PASSPHRASE | CLI_OPTION_OFFLINE, 1, 1,
      .run = cli_backup_verify, .flags = cli_backup_verify_flags},

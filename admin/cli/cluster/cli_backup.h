@@ -28,6 +28,8 @@ void cli_backup_close(struct cli_backup_file **f); /* for CLEANUP() */
 /* Reads the whole backup, which verifies it. */
 int cli_backup_check(struct cli_backup_file *file);
 
+void cli_backup_warn_of_gap(const Admin__Backup *backup);
+
 /* Prints one line that describes the backup, or the backup as JSON or YAML. */
 void cli_backup_print_summary(const struct cli_command *command, const char *what,
                               const Admin__Backup *backup);

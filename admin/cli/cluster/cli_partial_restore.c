@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "admin/cli/cluster/cli_backup.h"
+#include "admin/cli/cluster/cli_backup_uploads.h"
 #include "admin/cli/cluster/cli_target.h"
 #include "admin/cli/core/cli_time.h"
 #include "base/sys/monoclock.h"
@@ -40,6 +41,7 @@ struct partial_run {
     struct cli_backup_file *file;
     Admin__PartialRestore *state; /* NULL: the node has no open restore */
     struct hashmap files;
+    struct strbuf any_file; /* one of their IDs */
     uint64_t size, shown_ms;
 };
 
@@ -49,6 +51,7 @@ static void partial_run_done(struct partial_run *r)
     cli_backup_file_close(r->file);
     cli_command_release(&r->state);
     hashmap_done(&r->files);
+    strbuf_done(&r->any_file);
 }
 
 static void partial_show_progress(struct partial_run *r)
@@ -84,15 +87,21 @@ static int partial_call(struct partial_run *r, const struct rpc_signature *metho
         return exit_code;
     for (size_t i = 0; i < r->state->n_file_ids; i++)
         (void)hashmap_set(&r->files, span_text(r->state->file_ids[i]), r);
+    if (r->state->n_file_ids > 0 && r->any_file.size == 0)
+        strbuf_add_text(&r->any_file, r->state->file_ids[0]);
     partial_show_progress(r);
     return CLI_EXIT_OK;
+}
+
+static const Admin__Backup *partial_about(const struct partial_run *r)
+{
+    return r->target ? cli_target_about(r->target) : cli_backup_file_about(r->file);
 }
 
 /* The last call of a command that was killed may still be running. */
 static int partial_call_begin(struct partial_run *r, Admin__BeginPartialRestoreRequest *request)
 {
-    request->backup =
-        UNCONST(r->target ? cli_target_about(r->target) : cli_backup_file_about(r->file));
+    request->backup = UNCONST(partial_about(r));
     r->size = request->backup->size;
     for (int tries = 1;; tries++) {
         CLEANUP(cli_client_reply_done) struct cli_reply reply = {0};
@@ -132,11 +141,23 @@ static int partial_send_file(struct partial_run *r)
     return exit_code;
 }
 
+static int partial_send_uploads(struct partial_run *r)
+{
+    const struct cli_backup_uploads_sender sender = {
+        .command = r->command, .only = &r->files, .id = r->any_file.data};
+
+    if (r->target)
+        return cli_target_send_uploads(r->target, &r->files);
+    return sender.id ? cli_backup_uploads_restore(sender, r->file) : CLI_EXIT_OK;
+}
+
 static void partial_print(const struct partial_run *r)
 {
     const Admin__PartialRestore *s = r->state;
+    const bool has_uploads = partial_about(r)->has_uploads;
 
-    if (s->expiring > 0 || (s->expiring_files > 0 && r->target))
+    cli_backup_warn_of_gap(partial_about(r));
+    if (s->expiring > 0 || (s->expiring_files > 0 && has_uploads))
         cli_output_error("keep them longer, and then run this command again",
                          "warning: today's retention expires %" PRIu64
                          " of these messages and records, and %" PRIu64 " files",
@@ -148,10 +169,10 @@ static void partial_print(const struct partial_run *r)
             "restore each with --user or --room; create one that only a diverged node had",
             "warning: %" PRIu64 " messages belong to users or rooms that are gone",
             s->ownerless);
-    if (s->files > 0 && !r->target)
-        cli_output_error(
-            "if they are gone, copy them back into uploads/",
-            "warning: a backup file does not contain the %" PRIu64 " uploaded files", s->files);
+    if (s->files > 0 && !has_uploads)
+        cli_output_error("if they are gone, copy them back into uploads/",
+                         "warning: this backup does not contain the %" PRIu64 " uploaded files",
+                         s->files);
     if (cli_command_print(r->command, s))
         return;
     if (s->address[0])
@@ -199,8 +220,8 @@ int cli_partial_restore_run(struct cli_command *command)
         exit_code = r.target && !r.state->is_received
                         ? cli_target_read(r.target, r.state->received, partial_send_bytes, &r)
                         : partial_call(&r, RPC_SIGNATURE(PartialRestoreService_Step), SPAN(""));
-    if (exit_code == CLI_EXIT_OK && r.target)
-        exit_code = cli_target_send_uploads(r.target, &r.files);
+    if (exit_code == CLI_EXIT_OK)
+        exit_code = partial_send_uploads(&r);
     const int ended = r.state
                           ? partial_call(&r, RPC_SIGNATURE(PartialRestoreService_End), SPAN(""))
                           : exit_code;

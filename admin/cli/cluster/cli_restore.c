@@ -2,6 +2,7 @@
 #include "admin/cli/cluster/cli_restore.h"
 
 #include "admin/cli/cluster/cli_backup.h"
+#include "admin/cli/cluster/cli_backup_uploads.h"
 #include "admin/cli/cluster/cli_partial_restore.h"
 #include "admin/cli/cluster/cli_restored.h"
 #include "admin/cli/cluster/cli_target.h"
@@ -34,6 +35,20 @@ static int restore_send(struct cli_command *command, struct span bytes, uint64_t
     return exit_code;
 }
 
+/* The cluster starts with the last bytes of the database, so the uploads go before them. */
+static int restore_send_last(struct cli_command *command, struct cli_backup_file *file,
+                             struct span bytes, Admin__RestoreState **state)
+{
+    CLEANUP(strbuf_wipe) struct strbuf last = {0};
+    strbuf_add(&last, bytes);
+    const int exit_code = cli_backup_uploads_restore(
+        (struct cli_backup_uploads_sender){.command = command}, file);
+    return exit_code == CLI_EXIT_OK
+               ? restore_send(command, strbuf_span(&last),
+                              cli_backup_file_about(file)->size - last.size, state)
+               : exit_code;
+}
+
 static int restore_files(struct cli_command *command, struct cli_backup_file *file)
 {
     const Admin__Backup *backup = cli_backup_file_about(file);
@@ -53,7 +68,9 @@ static int restore_files(struct cli_command *command, struct cli_backup_file *fi
             return CLI_EXIT_REFUSED;
         }
         if (exit_code == CLI_EXIT_OK)
-            exit_code = restore_send(command, bytes, from, &state);
+            exit_code = from + bytes.size == backup->size
+                            ? restore_send_last(command, file, bytes, &state)
+                            : restore_send(command, bytes, from, &state);
         cli_backup_advance(&progress, from + bytes.size);
     }
     return exit_code;
@@ -112,9 +129,10 @@ static int cli_restore_run(struct cli_command *command)
         exit_code = cli_backup_open(command, &file);
     if (exit_code == CLI_EXIT_OK)
         exit_code = restore_files(command, file);
-    if (exit_code == CLI_EXIT_OK)
-        exit_code = cli_restored_report(command, cli_backup_file_about(file));
-    return exit_code;
+    if (exit_code != CLI_EXIT_OK)
+        return exit_code;
+    cli_backup_warn_of_gap(cli_backup_file_about(checked));
+    return cli_restored_report(command, cli_backup_file_about(checked));
 }
 
 static const struct cli_verb restore_verbs[] = {

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "admin/cli/cluster/cli_backup.h"
+#include "admin/cli/cluster/cli_backup_uploads.h"
 #include "admin/cli/cluster/cli_tables.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
@@ -15,8 +16,6 @@
 #include "cluster/services/repository/repository_catalog.h"
 #include "cluster/services/repository/repository_key.h"
 #include "cluster/services/repository/repository_verify.h"
-#include "presenced/admin/v1/backup_schedule.rpc.h"
-#include "presenced/admin/v1/partial_restore.rpc.h"
 #include "proto/rpc/rpc_message.h"
 #include "replication/raft/command.h"
 
@@ -336,6 +335,8 @@ int cli_target_open(struct cli_command *command, struct cli_target **ret_target)
     t->about.manifest = s->reference;
     t->about.version = s->version;
     t->about.format = s->format;
+    t->about.has_uploads = true;
+    t->about.uploads = s->uploads;
     if (s->damage[0])
         cli_output_error(NULL, "backup %s is marked as damaged: %s", s->name, s->damage);
     if (s->warning[0])
@@ -427,41 +428,22 @@ int cli_target_read(struct cli_target *t, uint64_t offset, cli_target_take_fn ta
 struct target_uploads {
     struct cli_target *target;
     struct cli_backup_progress progress;
-    const struct hashmap *only;
-    char *id; /* of the current file */
-    bool is_stored;
+    struct cli_backup_uploads_sender sender;
     uint64_t skipped_count;
 };
-
-static int target_send_chunk(struct span bytes, uint64_t offset, void *arg)
-{
-    struct target_uploads *u = arg;
-    Admin__UploadChunk chunk = ADMIN__UPLOAD_CHUNK__INIT;
-    int exit_code = CLI_EXIT_OK;
-    chunk.id = u->id;
-    chunk.offset = offset;
-    chunk.data = (ProtobufCBinaryData){.len = bytes.size, .data = UNCONST(bytes.ptr)};
-    CLEANUP(cli_command_release)
-    Admin__UploadState *state =
-        CLI_CALL_AS(Admin__UploadState, u->target->command,
-                    u->only ? RPC_SIGNATURE(PartialRestoreService_SendUpload)
-                            : RPC_SIGNATURE(ScheduledBackupService_RestoreUpload),
-                    &chunk.base, &exit_code);
-    u->is_stored = state && state->is_stored;
-    return exit_code;
-}
 
 static int target_send_upload(const struct repository_index_entry *entry, void *arg)
 {
     struct target_uploads *u = arg;
     struct cli_target *t = u->target;
-    struct target_stream stream = {.target = t, .take = target_send_chunk, .arg = u};
+    struct target_stream stream = {
+        .target = t, .take = cli_backup_uploads_send, .arg = &u->sender};
     if (entry->type != REPOSITORY_INDEX_UPLOAD ||
-        (u->only && !hashmap_find(u->only, span_text(entry->upload))))
+        (u->sender.only && !hashmap_find(u->sender.only, span_text(entry->upload))))
         return 0;
-    u->id = UNCONST(entry->upload);
+    u->sender.id = entry->upload;
     int rc = target_pass_on(SPAN(""), &stream); /* asks whether the node has it */
-    if (rc == 0 && !u->is_stored)
+    if (rc == 0 && !u->sender.is_stored)
         rc = repository_index_get(&t->repository, entry, target_pass_on, &stream);
     cli_backup_advance(&u->progress, u->progress.done + entry->size);
     if (rc != ERR_CORRUPT && rc != ERR_NOT_FOUND && rc != ERR_FOREIGN)
@@ -477,7 +459,7 @@ int cli_target_send_uploads(struct cli_target *t, const struct hashmap *only)
 {
     struct target_uploads u = {
         .target = t,
-        .only = only,
+        .sender = {.command = t->command, .only = only},
         .progress = {.what = "uploads", .size = t->summary->total_size - t->about.size}};
     const int rc = repository_index_walk(&t->repository, t->index, target_send_upload, &u);
     cli_backup_advance(&u.progress, u.progress.size);

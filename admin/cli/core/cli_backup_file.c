@@ -13,6 +13,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/raft/command.h"
 
 enum { PASSPHRASE_MAX = 1024, READ_SIZE = 256 << 10, BACKUP_FORMAT = 1 + COMMAND_LEVEL };
@@ -23,8 +24,10 @@ struct cli_backup_file {
     FILE *file; /* that is read */
     struct file_cipher *sealing;
     struct strbuf sealed, plain; /* ciphertext and plaintext buffers */
+    struct arena head;           /* holds about */
     Admin__Backup *about;
-    uint64_t left; /* file bytes still expected */
+    uint64_t left;      /* database bytes still expected */
+    struct arena piece; /* holds the current upload's */
 };
 
 static int file_failed(const char *path)
@@ -64,8 +67,8 @@ void cli_backup_file_close(struct cli_backup_file *f)
         (void)fclose(f->file);
     cli_new_file_done(&f->written);
     file_cipher_free(f->sealing);
-    if (f->about)
-        protobuf_c_message_free_unpacked(&f->about->base, NULL);
+    arena_done(&f->head);
+    arena_done(&f->piece);
     strbuf_done(&f->sealed);
     strbuf_wipe(&f->plain);
     free(f->path);
@@ -109,6 +112,13 @@ int cli_backup_file_add(struct cli_backup_file *f, struct span piece, bool is_la
 {
     file_cipher_add(f->sealing, piece, is_last, &f->sealed);
     return file_write_sealed(f);
+}
+
+int cli_backup_file_add_message(struct cli_backup_file *f, const ProtobufCMessage *message)
+{
+    strbuf_clear(&f->plain);
+    rpc_message_pack(message, &f->plain);
+    return cli_backup_file_add(f, strbuf_span(&f->plain), false);
 }
 
 int cli_backup_file_finish(struct cli_backup_file *f)
@@ -165,17 +175,31 @@ static bool file_is_over(struct cli_backup_file *f)
     return file_cipher_is_over(f->sealing) && f->sealed.size == 0 && !file_read_more(f);
 }
 
+/* The current chunk as a message, or NULL. */
+static void *file_unpack(const struct cli_backup_file *f,
+                         const ProtobufCMessageDescriptor *type, struct arena *arena)
+{
+    ProtobufCMessage *message = NULL;
+    const int rc = rpc_message_unpack_large(type, strbuf_span(&f->plain), FILE_CIPHER_PIECE_MAX,
+                                            arena, &message);
+    return rc == 0 ? message : NULL;
+}
+
 static int file_read_about(struct cli_backup_file *f)
 {
     const int exit_code = file_next_piece(f);
     if (exit_code != CLI_EXIT_OK)
         return exit_code;
-    f->about = (Admin__Backup *)protobuf_c_message_unpack(
-        &admin__backup__descriptor, NULL, f->plain.size, (const uint8_t *)f->plain.data);
+    f->about = file_unpack(f, &admin__backup__descriptor, &f->head);
     if (!f->about)
         return file_is_damaged(f);
+    if (f->about->format > BACKUP_FORMAT)
+        return file_is_refused(f, ERR_FOREIGN);
     f->left = f->about->size;
-    return f->about->format > BACKUP_FORMAT ? file_is_refused(f, ERR_FOREIGN) : CLI_EXIT_OK;
+    if (f->about->database_format)
+        f->about->format = f->about->database_format;
+    f->about->database_format = 0;
+    return CLI_EXIT_OK;
 }
 
 int cli_backup_file_open(const char *path, struct span passphrase,
@@ -206,13 +230,38 @@ const Admin__Backup *cli_backup_file_about(const struct cli_backup_file *f)
 
 int cli_backup_file_next(struct cli_backup_file *f, struct span *ret_bytes)
 {
+    *ret_bytes = SPAN("");
+    if (f->left == 0)
+        return CLI_EXIT_OK;
     const int exit_code = file_next_piece(f);
     if (exit_code != CLI_EXIT_OK)
         return exit_code;
-    const bool is_last = f->plain.size == 0;
-    if (f->plain.size > f->left || (is_last && (f->left > 0 || !file_is_over(f))))
+    if (f->plain.size == 0 || f->plain.size > f->left)
         return file_is_damaged(f);
     f->left -= f->plain.size;
     *ret_bytes = strbuf_span(&f->plain);
+    return CLI_EXIT_OK;
+}
+
+int cli_backup_file_next_upload(struct cli_backup_file *f,
+                                const Admin__BackupUploadPiece **ret_piece)
+{
+    for (*ret_piece = NULL; !*ret_piece;) {
+        const int exit_code = file_next_piece(f);
+        if (exit_code != CLI_EXIT_OK)
+            return exit_code;
+        if (f->plain.size == 0)
+            return file_is_over(f) ? CLI_EXIT_OK : file_is_damaged(f);
+        arena_done(&f->piece);
+        const Admin__BackupUploadPiece *piece =
+            file_unpack(f, &admin__backup_upload_piece__descriptor, &f->piece);
+        if (!piece || !f->about->has_uploads)
+            return file_is_damaged(f);
+        if (piece->gap[0])
+            f->about->upload_gap = arena_text(&f->head, span_text(piece->gap));
+        else
+            *ret_piece = piece;
+    }
+    f->about->uploads += (*ret_piece)->offset + (*ret_piece)->data.len == (*ret_piece)->size;
     return CLI_EXIT_OK;
 }

@@ -2,20 +2,13 @@
 #include "cluster/services/backup/backup_uploads.h"
 
 #include <inttypes.h>
-#include <unistd.h>
 
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
-#include "cluster/cluster.h"
 #include "cluster/services/backup/upload_census.h"
-#include "cluster/services/config/node_config.h"
-#include "cluster/services/core/services_context.h"
-#include "cluster/transfer/file_label.h"
-#include "cluster/transfer/file_remote.h"
 
 enum {
-    UPLOADS_READ_SIZE = 256 << 10,
     UPLOADS_WAIT_MS = 30000,
     UPLOADS_POLL_MS = 200,
     UPLOADS_NAMES_MAX = 100 /* bytes in a warning */
@@ -43,49 +36,27 @@ static void uploads_done(struct uploads *u)
 struct upload_reader {
     const struct upload_census *census;
     const struct upload_census_copy *copy;
-    int fd; /* of a local file */
-    struct file_store_label label;
     uint64_t offset;
-    struct strbuf content, bytes;
+    struct strbuf bytes;
     int rc;
 };
-
-static int upload_read_local(struct upload_reader *in)
-{
-    const int rc = in->fd >= 0 ? 0
-                               : file_store_open(in->census->services->node->data_dir,
-                                                 span_text(in->copy->id), &in->label, &in->fd);
-    if (rc < 0)
-        return rc;
-    char *buffer = strbuf_reserve(&in->content, UPLOADS_READ_SIZE);
-    const long size =
-        file_store_read(in->census->services->node->data_dir, span_text(in->copy->id), in->fd,
-                        in->offset, buffer, UPLOADS_READ_SIZE);
-    in->content.size = size > 0 ? (size_t)size : 0;
-    return size > 0 ? 0 : ERR_CORRUPT;
-}
 
 static int upload_read(struct span *ret_bytes, void *arg)
 {
     struct upload_reader *in = arg;
     const struct upload_census_copy *copy = in->copy;
+    struct file_store_label label;
     *ret_bytes = SPAN("");
-    if (in->offset >= copy->size)
+    if (in->offset >= FILE_STORE_LABEL_SIZE + copy->size)
         return 0;
-    strbuf_clear(&in->content);
     strbuf_clear(&in->bytes);
-    in->rc = copy->node == 0 ? upload_read_local(in)
-                             : file_remote_read(cluster_files(in->census->services->cluster),
-                                                in->census->nodes[copy->node].id, copy->id,
-                                                in->offset, &in->label, &in->content);
-    if (in->rc == 0 && in->label.size != copy->size)
+    in->rc = upload_census_read_stored(in->census, copy->node, copy->id, in->offset, &label,
+                                       &in->bytes);
+    if (in->rc == 0 && label.size != copy->size)
         in->rc = ERR_CORRUPT;
     if (in->rc < 0)
         return in->rc;
-    if (in->offset == 0)
-        file_label_write(&in->label, &in->bytes);
-    strbuf_add(&in->bytes, strbuf_span(&in->content));
-    in->offset += in->content.size;
+    in->offset += in->bytes.size;
     *ret_bytes = strbuf_span(&in->bytes);
     return 0;
 }
@@ -115,12 +86,9 @@ static int uploads_put(struct uploads *u, const struct upload_census_copy *copy,
                        const struct repository_index_entry *entry, int *ret_read_rc)
 {
     char path[REPOSITORY_PATH_SIZE];
-    struct upload_reader in = {.census = &u->census, .copy = copy, .fd = -1};
+    struct upload_reader in = {.census = &u->census, .copy = copy};
     (void)repository_object_path(&entry->object, path);
     const int rc = repository_put(&u->work->repository, path, upload_read, &in);
-    if (in.fd >= 0)
-        (void)close(in.fd);
-    strbuf_done(&in.content);
     strbuf_done(&in.bytes);
     *ret_read_rc = in.rc;
     return in.rc < 0 ? 0 : rc;

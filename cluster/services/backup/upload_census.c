@@ -5,10 +5,12 @@
 
 #include "base/util/cleanup.h"
 #include "base/util/cursor.h"
+#include "base/util/err.h"
 #include "base/util/mem.h"
 #include "cluster/cluster.h"
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/core/services_context.h"
+#include "cluster/transfer/file_label.h"
 #include "cluster/transfer/file_remote.h"
 #include "replication/read/read_node.h"
 #include "replication/replica.h"
@@ -88,6 +90,51 @@ void upload_census_list(struct upload_census *c, unsigned folder)
     }
     if (c->count > 0)
         qsort(c->copies, c->count, sizeof(*c->copies), census_compare);
+}
+
+int upload_census_read(const struct upload_census *c, size_t node, const char *id,
+                       uint64_t offset, struct file_store_label *ret_label,
+                       struct strbuf *ret_bytes)
+{
+    const char *data_dir = c->services->node->data_dir;
+    CLEANUP(cleanup_close) int fd = -1;
+    if (node > 0)
+        return c->nodes[node].is_missing
+                   ? ERR_CLOSED
+                   : file_remote_read(cluster_files(c->services->cluster), c->nodes[node].id,
+                                      id, offset, ret_label, ret_bytes);
+    const int rc = file_store_open(data_dir, span_text(id), ret_label, &fd);
+    if (rc < 0)
+        return rc;
+    const long size = file_store_read(data_dir, span_text(id), fd, offset,
+                                      strbuf_reserve(ret_bytes, FILE_STORE_BLOCK_SIZE),
+                                      FILE_STORE_BLOCK_SIZE);
+    ret_bytes->size += size > 0 ? (size_t)size : 0;
+    return size > 0 || (size == 0 && ret_label->size == 0) ? 0 : ERR_CORRUPT;
+}
+
+int upload_census_read_stored(const struct upload_census *c, size_t node, const char *id,
+                              uint64_t offset, struct file_store_label *ret_label,
+                              struct strbuf *ret_bytes)
+{
+    CLEANUP(strbuf_done) struct strbuf content = {0};
+    if (offset > 0)
+        return upload_census_read(c, node, id, offset - FILE_STORE_LABEL_SIZE, ret_label,
+                                  ret_bytes);
+    const int rc = upload_census_read(c, node, id, 0, ret_label, &content);
+    if (rc < 0)
+        return rc;
+    file_label_write(ret_label, ret_bytes);
+    strbuf_add(ret_bytes, strbuf_span(&content));
+    return 0;
+}
+
+size_t upload_census_find(const struct upload_census *c, const char *name)
+{
+    size_t node = 0;
+    while (node < c->node_count && strcmp(c->nodes[node].name, name) != 0)
+        node++;
+    return node;
 }
 
 size_t upload_census_group(const struct upload_census *c, size_t first)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Which node has which uploaded file, for one of the 256 folders (file_store.h) at a time.
  *
- * Threads: one that runs no loop. Listing blocks. */
+ * Threads: one that runs no loop. Listing and reading block. */
 #pragma once
 
 #include "cluster/ha/cluster_status.h"
@@ -37,6 +37,20 @@ void upload_census_done(struct upload_census *c);
 
 /* Replaces the copies with those of the nodes that are not missing. */
 void upload_census_list(struct upload_census *c, unsigned folder);
+
+/* Appends the next verified bytes of one node's copy of a file. Errors: see file_remote.h. */
+int upload_census_read(const struct upload_census *c, size_t node, const char *id,
+                       uint64_t offset, struct file_store_label *ret_label,
+                       struct strbuf *ret_bytes);
+
+/* The same for the file as it is stored: its label, then its content. offset: 0, or the end of
+ * the previous bytes. ret_bytes must be empty. */
+int upload_census_read_stored(const struct upload_census *c, size_t node, const char *id,
+                              uint64_t offset, struct file_store_label *ret_label,
+                              struct strbuf *ret_bytes);
+
+/* The position of the node with this name, or node_count. */
+size_t upload_census_find(const struct upload_census *c, const char *name);
 
 /* The number of copies of the file whose first copy is at this position. */
 size_t upload_census_group(const struct upload_census *c, size_t first);

@@ -7,6 +7,7 @@
 
 #include "base/event/pool.h"
 
+struct rpc_call;
 struct services_context;
 struct services_task;
 
@@ -26,6 +27,11 @@ struct services_task {
  * thread. */
 int services_task_start(struct services_task *task, struct services_context *services,
                         services_task_fn work, services_task_fn done);
+
+/* Runs one blocking step of a call on a thread of its own, and then done() on the admin loop.
+ * work() may use the call's request, user and arena. Fails the call if there is no thread. */
+void services_task_run_for(struct rpc_call *call, void (*work)(struct rpc_call *call),
+                           void (*done)(struct rpc_call *call));
 
 /* Ends the thread. Call it while no step runs, or after the admin loop has ended. */
 void services_task_done(struct services_task *task);
