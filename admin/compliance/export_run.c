@@ -14,6 +14,7 @@
 #include "cluster/services/core/services_context.h"
 #include "proto/archive/transcript.h"
 #include "proto/rpc/rpc_json.h"
+#include "replication/read/read_upload.h"
 
 enum { EXPORT_SLICE_MS = 200, EXPORT_SCAN_PERCENT = 50 };
 
@@ -114,6 +115,16 @@ static int export_write_mail(const struct export_groups_entry *entries, size_t c
     return export_count(s, count);
 }
 
+/* Whether a message links the file, also one outside the export. A row that cannot be read may
+ * say so. */
+static bool export_is_linked(const struct statedb_view *view, const char *id)
+{
+    READ_OWNED Store__UploadRow *row = NULL;
+    const int rc = read_upload(view, span_text(id), &row);
+
+    return rc < 0 || (rc == 1 && (row->message > 0 || row->peer_room[0]));
+}
+
 /* The file gets the name that it has in the first message. */
 static int export_write_upload(const struct export_groups_entry *entries, size_t count,
                                void *arg)
@@ -131,8 +142,13 @@ static int export_write_upload(const struct export_groups_entry *entries, size_t
     for (size_t i = 0; rc == 1 && i < m->n_files; i++)
         if (strcmp(m->files[i]->id, id) == 0 && m->files[i]->name[0])
             name = m->files[i]->name;
-    const bool is_written = export_upload_write(&s->file, &s->nodes, id, name);
-    (void)atomic_cell_raise(is_written ? &s->run->files : &s->run->missing, 1);
+    /* The record has an entry "upload" for each slot, whether or not a file follows. */
+    const bool is_used = rc != 1 || count > 1 || strcmp(m->type, "upload") != 0 ||
+                         export_is_linked(s->run->query.view, id);
+    const enum export_upload_outcome outcome =
+        export_upload_write(&s->file, &s->nodes, id, name, is_used);
+    (void)atomic_cell_raise(&s->run->files, outcome == EXPORT_UPLOAD_WRITTEN);
+    (void)atomic_cell_raise(&s->run->missing, outcome == EXPORT_UPLOAD_MISSING);
     return export_count(s, count);
 }
 

@@ -1,17 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/compliance/export_upload.h"
 
-#include <unistd.h>
-
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
-#include "cluster/cluster.h"
-#include "cluster/services/config/node_config.h"
-#include "cluster/services/core/services_context.h"
-#include "cluster/transfer/file_remote.h"
 #include "proto/archive/transcript.h"
-
-enum { UPLOAD_READ_SIZE = 256 << 10 };
 
 struct upload_source {
     struct upload_census *nodes;
@@ -29,22 +21,6 @@ static void upload_source_done(struct upload_source *s)
     strbuf_done(&s->reason);
 }
 
-static int upload_source_read_local(struct upload_source *s, struct file_store_label *ret_label)
-{
-    int fd = -1;
-    const int rc =
-        file_store_open(s->nodes->services->node->data_dir, span_text(s->id), ret_label, &fd);
-
-    if (rc < 0)
-        return rc;
-    const long size =
-        file_store_read(s->nodes->services->node->data_dir, span_text(s->id), fd, s->offset,
-                        strbuf_reserve(&s->bytes, UPLOAD_READ_SIZE), UPLOAD_READ_SIZE);
-    (void)close(fd);
-    s->bytes.size = size > 0 ? (size_t)size : 0;
-    return size > 0 || (size == 0 && ret_label->size == 0) ? 0 : ERR_CORRUPT;
-}
-
 /* Reads the next bytes from the current node, or else from the following ones. */
 static bool upload_source_read(struct upload_source *s)
 {
@@ -52,11 +28,8 @@ static bool upload_source_read(struct upload_source *s)
         struct upload_census_node *node = &s->nodes->nodes[s->node];
         struct file_store_label label = {0};
         strbuf_clear(&s->bytes);
-        const int rc = node->is_missing ? ERR_CLOSED
-                       : s->node == 0
-                           ? upload_source_read_local(s, &label)
-                           : file_remote_read(cluster_files(s->nodes->services->cluster),
-                                              node->id, s->id, s->offset, &label, &s->bytes);
+        const int rc =
+            upload_census_read(s->nodes, s->node, s->id, s->offset, &label, &s->bytes);
         if (rc == 0 && (s->offset == 0 || file_store_is_same(&label, &s->label))) {
             s->label = label;
             s->offset += s->bytes.size;
@@ -70,8 +43,9 @@ static bool upload_source_read(struct upload_source *s)
     return false;
 }
 
-bool export_upload_write(struct export_file *file, struct upload_census *nodes, const char *id,
-                         const char *name)
+enum export_upload_outcome export_upload_write(struct export_file *file,
+                                               struct upload_census *nodes, const char *id,
+                                               const char *name, bool is_used)
 {
     CLEANUP(upload_source_done) struct upload_source s = {.nodes = nodes, .id = id};
     CLEANUP(strbuf_done) struct strbuf path = {0}, note = {0};
@@ -79,10 +53,12 @@ bool export_upload_write(struct export_file *file, struct upload_census *nodes, 
     strbuf_printf(&path, "files/%s/", id);
     transcript_file_name(span_text(name), &path);
     if (!upload_source_read(&s)) {
-        export_file_comment(&note, "Missing: %s (%s)", path.data,
+        const bool is_unused = !is_used && s.reason.size == 0;
+        export_file_comment(&note, "%s: %s (%s)", is_unused ? "Unused upload slot" : "Missing",
+                            path.data,
                             s.reason.size ? s.reason.data : "no node of this cluster has it");
         export_file_note(file, strbuf_span(&note));
-        return false;
+        return is_unused ? EXPORT_UPLOAD_UNUSED : EXPORT_UPLOAD_MISSING;
     }
     export_file_begin(file, strbuf_span(&path));
     do
@@ -90,5 +66,5 @@ bool export_upload_write(struct export_file *file, struct upload_census *nodes, 
     while (file->rc == 0 && s.offset < s.label.size &&
            export_file_check(file, upload_source_read(&s) ? 0 : ERR_NOT_FOUND));
     export_file_end(file);
-    return true;
+    return EXPORT_UPLOAD_WRITTEN;
 }

@@ -263,6 +263,38 @@ def an_imported_copy_of_a_recorded_message_is_left_out():
 
 
 @case
+def an_unused_slot_is_no_missing_file():
+    with contextlib.closing(Server()) as node:
+        node.start().add_users("ann")
+        node.ctl("archive", "keep", "hold", "ann")
+        ann = signed_in(node, "ann")
+        uploads.slot(ann, b"never sent")
+        node.ctl("compliance", "export", node.folder / "slot.zip", "--user", "ann")
+        expect(b"Unused upload slot" in unpack(node.folder / "slot.zip")["SHA256SUMS"])
+        url = uploads.upload(node, ann, b"lost")
+        ann.message(ann.jid, url)
+        ann.wait_message(url)
+        uploads.stored(node, url).unlink()
+        for only in ("messages", "transfers"):
+            path = node.folder / f"{only}.zip"
+            done = node.ctl("compliance", "export", path, "--only", only, may_fail=True)
+            expect(done.returncode == 4 and "1 files or messages" in done.stderr, only, done)
+
+
+@case
+def names_cannot_reorder_a_table():
+    with contextlib.closing(Server()) as node:
+        node.start().add_users("ann")
+        name = "a\u202efdp\u2067.\u200fexe"
+        node.ctl("room", "add", "desk", "ann", "--name", name)
+        node.ctl("user", "disable", name, may_fail=True)
+        shown = "".join(node.ctl(*verb.split()).stdout for verb in ("room list", "room show desk"))
+        expect(shown.count("a?fdp?.?exe") == 2, shown)
+        audit = node.ctl("audit", "-o", "wide").stdout
+        expect("fdp" in audit and not set("\u202e\u2067\u200f") & set(audit), audit)
+
+
+@case
 def text_stays_text_on_a_terminal():
     lines = n3().ctl("compliance", "search", "Bcc").stdout.splitlines()
     expect(len(lines) == 4 and all(line.startswith("  > ") for line in lines[1:]), lines)
