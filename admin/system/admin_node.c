@@ -8,6 +8,7 @@
 #include "admin/system/admin_status.h"
 #include "admin/system/admin_takeover.h"
 #include "admin/system/cluster_health.h"
+#include "admin/system/removal_guard.h"
 #include "base/event/loop.h"
 #include "base/sys/entropy.h"
 #include "base/sys/log.h"
@@ -398,21 +399,27 @@ static void node_removed(struct rpc_call *call, const Store__Result *result)
                         "the node is removed but still in the Raft configuration");
 }
 
-static void admin_node_remove(struct rpc_call *call, const Admin__RemoveNodeRequest *request)
+/* Whether the cluster has a quorum, also without the node. If not, fails the call. */
+static bool removal_keeps_quorum(struct rpc_call *call, const char *name,
+                                 struct admin_status_nodes *ret_all)
 {
+    admin_status_collect(call, ret_all);
+    if (ret_all->leader_id == 0 && !services_propose_has_quorum(call))
+        return false;
+    if (ret_all->count == 1 || cluster_health_can_spare(ret_all->nodes, ret_all->count, name))
+        return true;
+    rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,
+                  "start the nodes that are down, or remove them first",
+                  "removing %.64s would lose the quorum: too many nodes are down", name);
+    return false;
+}
+
+static void removal_propose(struct rpc_call *call)
+{
+    const Admin__RemoveNodeRequest *request = RPC_CALL_REQUEST(call, Admin__RemoveNodeRequest);
     struct admin_status_nodes all;
-    if (!node_is_in_cluster(call))
+    if (!removal_keeps_quorum(call, request->name, &all)) /* the guard may have taken long */
         return;
-    admin_status_collect(call, &all);
-    if (all.leader_id == 0 && !services_propose_has_quorum(call))
-        return;
-    if (all.count > 1 && !cluster_health_can_spare(all.nodes, all.count, request->name)) {
-        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,
-                      "start the nodes that are down, or remove them first",
-                      "removing %.64s would lose the quorum: too many nodes are down",
-                      request->name);
-        return;
-    }
     struct node_removal *removal = arena_zeroed(&call->arena, sizeof(*removal));
     removal->name = request->name;
     removal->finishes_upgrade = node_is_last_to_upgrade(
@@ -427,6 +434,20 @@ static void admin_node_remove(struct rpc_call *call, const Admin__RemoveNodeRequ
     Store__NodeRemove body = STORE__NODE_REMOVE__INIT;
     body.node_name = request->name;
     services_propose(call, STORE_COMMAND(NODE_REMOVE, node_remove, &body), node_removed);
+}
+
+static void admin_node_remove(struct rpc_call *call, const Admin__RemoveNodeRequest *request)
+{
+    struct admin_status_nodes all;
+    if (!node_is_in_cluster(call) || !removal_keeps_quorum(call, request->name, &all))
+        return;
+    for (size_t i = 0; !request->force && i < all.count; i++) {
+        if (strcmp(all.nodes[i].name, request->name) == 0) {
+            removal_guard_check(call, &all.nodes[i], removal_propose);
+            return;
+        }
+    }
+    removal_propose(call);
 }
 
 /* ---- The module -------------------------------------------------------------------------- */

@@ -33,7 +33,8 @@ static void room_check_archives(struct check_report *report)
                       count, count == 1 ? "room has" : "rooms have");
         check_report_note(
             report, "rooms.archives",
-            "presencectl room enable-archives --yes; with --dry-run, it lists the rooms", text.data);
+            "presencectl room enable-archives --yes; with --dry-run, it lists the rooms",
+            text.data);
     }
 }
 

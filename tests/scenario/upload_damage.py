@@ -12,6 +12,7 @@ import sys
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 from cases import case, expect, wait_for
+from clusterwork import REFUSED, says
 from damage import flip_bit
 from released import RELEASE_0_3_0, released_build
 from server import Cluster, Server
@@ -177,6 +178,48 @@ def full_nodes_delay_the_second_copy():
         second.ctl("diag", "scrub", second.name)
         wait_for("a copy for the damaged one", lambda: is_intact(third, url, data), LIMIT_S)
         expect(stored(second, url, "damaged").exists(), "the damaged copy was deleted")
+
+
+@case
+def a_file_whose_holders_are_down_is_unavailable():
+    with contextlib.closing(Cluster(3)) as made:
+        made.nodes[0].add_users("alice")
+        made.wait_well(LIMIT_S)
+        url, data = put(made.nodes[0], 1000)
+        stopped = holders(made.nodes, url)
+        (third,) = set(made.nodes) - set(stopped)
+        unknown = url.replace(stored(third, url).name, "0" * 32)
+        expect(transfer(third, "GET", unknown)[0] == 404)
+        for node in stopped:
+            node.kill()
+        wait_for("the lost links", lambda: all(
+            one["health"] == "DOWN" for one in made.status()["nodes"] if one["name"] != third.name))
+        expect(transfer(third, "GET", url)[0] == 503, transfer(third, "GET", url))
+        stopped[0].start()
+        wait_for("the file", lambda: transfer(third, "GET", url) == (200, data), LIMIT_S)
+
+
+@case
+def a_node_is_removed_only_after_its_files_are_copied():
+    with contextlib.closing(Cluster(4, disk_mib=ROOMY_MIB)) as made:
+        first, second, third, fourth = made.nodes
+        first.add_users("alice")
+        made.wait_well(LIMIT_S)
+        url, data = put(fourth, 600_000)
+        for node in (first, second, third):
+            resize_disk(node, FULL_MIB)
+            stored(node, url).unlink(missing_ok=True)
+        for asked in (first, fourth):
+            refused = asked.ctl("node", "remove", fourth.name, "--yes", may_fail=True)
+            says(refused, REFUSED, "the only copy of 1 uploaded files", "--force")
+        resize_disk(second, ROOMY_MIB)
+        first.ctl("node", "remove", fourth.name, "--yes")
+        expect(is_intact(second, url, data), "the file was not copied")
+
+        says(first.ctl("node", "remove", second.name, "--yes", may_fail=True), REFUSED, "only copy")
+        first.insist("node", "remove", second.name, "--yes", "--force")
+        for node in (fourth, second):
+            node.process.wait(LIMIT_S)
 
 
 @case

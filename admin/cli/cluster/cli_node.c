@@ -302,6 +302,26 @@ static void cli_node_warn_of_upgrade(struct cli_command *command, const char *na
                 name);
 }
 
+/* Repeats the request while the node's data is being copied, until the timeout. */
+static const Admin__RemoveNodeResponse *node_await_removal(struct cli_command *command,
+                                                           struct cli_reply *reply)
+{
+    Admin__RemoveNodeRequest request = ADMIN__REMOVE_NODE_REQUEST__INIT;
+    const uint64_t end_ms = monoclock_ms() + command->where.timeout_ms;
+    request.name = UNCONST(command->args[0]);
+    request.force = cli_command_flag(command, "force") != NULL;
+    for (bool is_first = true;; is_first = false) {
+        const Admin__RemoveNodeResponse *answer =
+            CLI_TRY(command->client, NodeService_Remove, &request, reply);
+        if (reply->status != RPC_STATUS_ABORTED || monoclock_ms() >= end_ms)
+            return answer;
+        if (is_first)
+            cli_output_error(NULL, "waiting: %s", strbuf_span(&reply->message).ptr);
+        cli_client_reply_done(reply);
+        (void)nanosleep(&(struct timespec){.tv_sec = 1}, NULL);
+    }
+}
+
 static int cli_node_remove(struct cli_command *command)
 {
     const char *name = command->args[0];
@@ -310,14 +330,12 @@ static int cli_node_remove(struct cli_command *command)
     const int refused = cli_command_confirm(command, "remove node", name);
     if (refused != 0)
         return refused;
-    Admin__RemoveNodeRequest request = ADMIN__REMOVE_NODE_REQUEST__INIT;
-    request.name = UNCONST(name);
-    int exit_code = CLI_EXIT_OK;
-    CLEANUP(cli_command_release)
-    Admin__RemoveNodeResponse *answer =
-        CLI_CALL(command, NodeService_Remove, &request, &exit_code);
-    if (!answer || cli_command_print(command, answer))
-        return exit_code;
+    CLEANUP(cli_client_reply_done) struct cli_reply reply = {0};
+    const Admin__RemoveNodeResponse *answer = node_await_removal(command, &reply);
+    if (reply.status != RPC_STATUS_OK)
+        return cli_command_fail(command, &reply);
+    if (cli_command_print(command, answer))
+        return CLI_EXIT_OK;
     (void)printf("node %s removed; its data_dir cannot be reused\n", name);
     if (answer->spooled_messages > 0)
         (void)printf("warning: it last reported %" PRIu64
@@ -349,14 +367,19 @@ static int cli_node_take_over(struct cli_command *command)
 
 /* ---- The verbs --------------------------------------------------------------------------- */
 
+static const struct cli_flag node_remove_flags[] = {
+    {"force", NULL, "Also if it has the only copy of uploaded files or spooled messages.",
+     NULL},
+    {0}};
+
 static const struct cli_verb node_verbs[] = {
     {"node", "token", "[--valid 1h]", "Create a join token for one new node.", CLI_OPTION_VALID,
      0, 0, .run = cli_node_token},
     {"node", "join", "ADDRESS[:PORT] --token TOKEN|-", "Join this new node to a cluster.",
      CLI_OPTION_TOKEN, 1, 1, .run = cli_node_join},
     {"node", "list", "", "List the nodes of the cluster.", 0, 0, 0, .run = cli_node_list},
-    {"node", "remove", "NAME [--yes]", "Remove a node permanently.", CLI_OPTION_YES, 1, 1,
-     .run = cli_node_remove},
+    {"node", "remove", "NAME [--force] [--yes]", "Remove a node permanently.", CLI_OPTION_YES,
+     1, 1, .run = cli_node_remove, .flags = node_remove_flags},
     {"node", "takeover", "PARTNER [--yes]",
      "Give this node of a pair full service while its partner is off.", CLI_OPTION_YES, 1, 1,
      .run = cli_node_take_over},

@@ -22,7 +22,8 @@ static const struct migration_part migrate_parts[] = {
 enum { MIGRATE_PARTS = COUNT_OF(migrate_parts) };
 
 static const struct cli_flag cli_migrate_flags[] = {
-    {"as-of", "TIME", "When the files were dumped, as in 2027-03-01T18:00:00Z; required after the first run.",
+    {"as-of", "TIME",
+     "When the files were dumped, as in 2027-03-01T18:00:00Z; required after the first run.",
      NULL},
     {"not-moved", NULL,
      "Mark the export's users as not moved, so that messages to them bounce.", NULL},
