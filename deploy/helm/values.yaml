@@ -35,8 +35,8 @@ ingress:
   className: ""
   # The controller must use HTTPS towards the pods, and allow WebSockets and files of upload.max.
   annotations: {}
-  # The networks of the controller, whose X-Forwarded-For is trusted. An empty list leaves the
-  # cluster's load balancers as they are.
+  # Required with the Ingress. The networks of the controller, whose X-Forwarded-For is trusted.
+  # Without it, an empty list leaves the cluster's load balancers as they are.
   trustedNetworks: []
 
 services:
@@ -46,9 +46,9 @@ services:
 serviceMonitor: # for the Prometheus Operator
   enabled: false
   existingSecret: "" # Required. Its key "token" is an API token with the role viewer.
-# Anyone reaches the clients' ports, and only the nodes reach port 7500.
 networkPolicy:
-  enabled: false
+  links: true # only the nodes reach port 7500
+  enabled: false # the same, and of the other ports only those of the clients are open to anyone
   adminFrom: [] # who reaches port 9443 besides the chart's pods, as in a NetworkPolicy's `from`
 
 # A cluster-wide admission policy that refuses `kubectl scale`, which could end the quorum.

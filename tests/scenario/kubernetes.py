@@ -247,6 +247,7 @@ def bad_values_and_missing_secrets_are_named() -> None:
         ("storage.size=20", "size"),
         ("services.xmpp.type=Balancer", "xmpp"),
         ("ingress.trustedNetworks={traefik}", "trustedNetworks"),
+        ("ingress.trustedNetworks=null", "trustedNetworks"),
         ("tls.existingSecret=none", "tls.existingSecret: the secret default/none does not exist"),
         ("formation.existingSecret=im-tls", "default/im-tls has no key secret"),
         ("ca.existingSecret=short", "default/short has no key tls.crt"),

@@ -6,6 +6,9 @@
 {{- if gt (include "presenced.publicPort" . | int) 65535 }}
 {{- fail "publicUrl: the port is above 65535" }}
 {{- end }}
+{{- if and .Values.ingress.enabled (not .Values.ingress.trustedNetworks) }}
+{{- fail "ingress.trustedNetworks: give the Ingress controller's networks, or all browsers share one address's limits" }}
+{{- end }}
 {{- with .Values.scaleDownTo }}
 {{- if include "presenced.isConnected" $ }}
 {{- fail "scaleDownTo: it is only for `helm template`; lower replicas instead" }}
