@@ -55,6 +55,8 @@ VALUES = {
     "values": {"department": "x"},
     "Authority.name": "peering",
     "Backup.id": "1",
+    "Backup_ReadUpload.id": "0" * 32,
+    "Backup_ReadUpload.node": "n1",
     "Bulk_RenameUsers.columns": ["name", "address"],
     "Bulk_SetSipCredentials.columns": ["name", "sip_password"],
     "CalendarServer.type": "caldav",

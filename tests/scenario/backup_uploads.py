@@ -13,6 +13,7 @@ import cases
 from cases import case, expect, wait_for
 from clusterwork import DEGRADED, REFUSED, says
 from damage import flip_bit
+from released import RELEASE_0_6_0, released_build
 from server import DOMAIN, Cluster, Server
 from uploads import expect_downloads, stored, upload
 from wire import signed_in
@@ -110,6 +111,28 @@ def a_backup_that_lacks_files_is_no_success():
         says(restore(fresh, source), 0, "1 uploaded files", *words)
         expect_downloads(fresh, files)
         expect(not stored(fresh, lost).exists(), "a part of the file is stored")
+
+
+@case
+def a_trial_upgrade_can_be_restored_into_release_0_6_0():
+    with contextlib.closing(Server()) as node, contextlib.closing(Server(name="old")) as old:
+        new = node.build
+        node.build = old.build = released_build(RELEASE_0_6_0)
+        node.start().add_users("alice")
+        files = share(node, "alice", 600_000)
+        node.build = new  # only presencectl, so far
+        early = node.ctl("cluster", "backup", *file_of(node, "early"), may_fail=True)
+        says(early, DEGRADED, "release cannot send them")
+        node.stop()
+        node.write_config("defer_upgrade: true\n")
+        source, bare = file_of(node.start(), "backup"), file_of(node, "bare")
+        node.ctl("cluster", "backup", *source)
+        node.ctl("cluster", "backup", *bare, "--without-uploads")
+        old.start_blank().ctl("cluster", "verify", *bare)
+        says(old.ctl("cluster", "restore", *source, may_fail=True), REFUSED, "update presencectl")
+        old.build = new
+        restore(old, source)
+        expect_downloads(old, files)
 
 
 if __name__ == "__main__":

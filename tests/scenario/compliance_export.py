@@ -288,8 +288,9 @@ def names_cannot_reorder_a_table():
         name = "a\u202efdp\u2067.\u200fexe"
         node.ctl("room", "add", "desk", "ann", "--name", name)
         node.ctl("user", "disable", name, may_fail=True)
-        shown = "".join(node.ctl(*verb.split()).stdout for verb in ("room list", "room show desk"))
-        expect(shown.count("a?fdp?.?exe") == 2, shown)
+        for verb in ("room list", "room show desk"):
+            shown = node.ctl(*verb.split()).stdout
+            expect("a?fdp?.?exe" in shown and shown.isascii(), shown)
         audit = node.ctl("audit", "-o", "wide").stdout
         expect("fdp" in audit and not set("\u202e\u2067\u200f") & set(audit), audit)
 

@@ -219,7 +219,7 @@ def a_node_is_removed_only_after_its_files_are_copied():
         says(first.ctl("node", "remove", second.name, "--yes", may_fail=True), REFUSED, "only copy")
         first.insist("node", "remove", second.name, "--yes", "--force")
         for node in (fourth, second):
-            node.process.wait(LIMIT_S)
+            node.process.expect_end(3, LIMIT_S)
 
 
 @case
