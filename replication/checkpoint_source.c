@@ -5,7 +5,9 @@
 #include "base/sys/dir_tree.h"
 #include "base/util/container_of.h"
 #include "base/util/err.h"
+#include "base/util/macros.h"
 #include "base/util/mem.h"
+#include "replication/checkpoint_tail.h"
 #include "replication/log/crc32c.h"
 #include "replication/replicator.h"
 #include "replication/snapshot/checkpoint.h"
@@ -34,7 +36,7 @@ struct checkpoint_source_files {
     struct checkpoint_source *source;
     enum checkpoint_source_stage stage;
     bool is_hashed, is_private; /* is_private: see copy_to */
-    bool is_for_witness;
+    bool is_for_witness, wants_tail;
     uint64_t index, node_id;
     struct strbuf path;
     struct message *waiting; /* requests that wait for the manifest */
@@ -45,6 +47,7 @@ struct checkpoint_source_files {
     /* Written by the pool while LISTING; then only the reader changes, on the pool. */
     struct strbuf manifest; /* at first without files */
     struct strbuf reference;
+    struct checkpoint_tail tail;
     Store__Checkpoint *checkpoint;
     size_t hashed_count;
     struct checkpoint_reader *reader;
@@ -91,6 +94,7 @@ static void answer_manifest(const struct checkpoint_source_files *f,
                            (q->size_max > 0 && f->manifest.size > q->size_max));
     strbuf_add(&q->bytes, strbuf_span(is_reference ? &f->reference : &f->manifest));
     q->checkpoint_index = f->index;
+    q->tail_level = f->tail.level;
     checkpoint_source_answer(q, 0);
 }
 
@@ -115,6 +119,7 @@ static void free_files(struct checkpoint_source_files *f)
     if (!f)
         return;
     checkpoint_reader_free(f->reader);
+    checkpoint_tail_done(&f->tail);
     strbuf_done(&f->path);
     strbuf_done(&f->manifest);
     strbuf_done(&f->reference);
@@ -175,9 +180,11 @@ static void end_files(struct checkpoint_source_files *f, int rc)
 
 static int make_manifest(struct checkpoint_source_files *f)
 {
+    int rc = f->is_for_witness ? statedb_disk_reduce_files(f->path.data) : 0;
+    if (rc == 0 && f->tail.count > 0)
+        rc = checkpoint_tail_apply(&f->tail, f->path.data, &f->manifest);
     Store__Checkpoint *about =
         store__checkpoint__unpack(NULL, f->manifest.size, (const uint8_t *)f->manifest.data);
-    int rc = f->is_for_witness ? statedb_disk_reduce_files(f->path.data) : 0;
     if (rc == 0)
         rc = about ? checkpoint_list(f->path.data, about, f->node_id, &f->manifest)
                    : ERR_STORAGE;
@@ -246,7 +253,7 @@ static void files_returned(struct message *self, void *owner)
 static void state_copied(int rc, void *arg)
 {
     struct checkpoint_source_files *f = arg;
-    f->rc = rc;
+    f->rc = MIN(f->rc, rc);
     files_returned(&f->job.done, NULL);
 }
 
@@ -261,8 +268,10 @@ static void copy_state(struct checkpoint_source_files *f)
         return;
     }
     f->stage = CHECKPOINT_SOURCE_COPYING;
-    f->index = about.index;
     checkpoint_format(&about, &f->manifest);
+    if (f->wants_tail)
+        f->rc = checkpoint_tail_read(&f->tail, d->config.replicator);
+    f->index = about.index + f->tail.count;
 }
 
 static void files_looked(struct wheel_timer *timer, void *arg)
@@ -310,6 +319,7 @@ static struct checkpoint_source_files *add_files(struct checkpoint_source *d,
     f->node_id = d->config.node_id;
     f->is_hashed = q->form == CHECKPOINT_SOURCE_HASHED;
     f->is_for_witness = q->is_for_witness;
+    f->wants_tail = q->wants_tail;
     f->is_private = q->copy_to != NULL;
     f->timer = (struct wheel_timer){.expired = files_looked, .arg = f};
     if (q->copy_to)
@@ -325,17 +335,17 @@ static struct checkpoint_source_files *add_files(struct checkpoint_source *d,
 
 /* A new reader gets the current state, because only the log after that is sure to be retained
  * for it. A hashed checkpoint is reused as long as it is acceptable: it is expensive, and an
- * old release resumes only the same one. */
+ * old release resumes only the same one. One with a tail is never shared. */
 static struct checkpoint_source_files *find_usable(const struct checkpoint_source *d,
                                                    const struct checkpoint_source_request *q,
                                                    uint64_t applied)
 {
     const bool is_hashed = q->form == CHECKPOINT_SOURCE_HASHED;
-    for (size_t i = 0; i < CHECKPOINT_SOURCE_COUNT_MAX && !q->copy_to; i++) {
+    for (size_t i = 0; i < CHECKPOINT_SOURCE_COUNT_MAX && !q->copy_to && !q->wants_tail; i++) {
         struct checkpoint_source_files *f = d->all[i];
         if (f && f->stage == CHECKPOINT_SOURCE_READY && checkpoint_reader_is_damaged(f->reader))
             continue;
-        if (f && f->stage != CHECKPOINT_SOURCE_UNUSED && !f->is_private &&
+        if (f && f->stage != CHECKPOINT_SOURCE_UNUSED && !f->is_private && !f->wants_tail &&
             f->is_hashed == is_hashed && f->is_for_witness == q->is_for_witness &&
             (f->stage == CHECKPOINT_SOURCE_WAITING ||
              f->index >= (is_hashed ? q->index : applied)))

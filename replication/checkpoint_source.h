@@ -52,6 +52,7 @@ struct checkpoint_source_request {
     uint64_t index; /* checkpoint: lowest acceptable log index */
     enum checkpoint_source_form form;
     bool is_for_witness; /* checkpoint: only what a witness keeps */
+    bool wants_tail;     /* checkpoint: also the unapplied entries (checkpoint_tail.h) */
     /* Checkpoint: if not NULL, a new directory to make it in, which then belongs to the caller.
      * The answer is a manifest without files. */
     const char *copy_to;
@@ -65,6 +66,7 @@ struct checkpoint_source_request {
     struct strbuf bytes; /* manifest or chunk; the caller releases it */
     uint32_t crc;        /* of a chunk */
     uint64_t checkpoint_index;
+    uint32_t tail_level; /* the command level after those entries; 0 if there were none */
 
     const struct checkpoint_source_files *files; /* private */
 };

@@ -112,6 +112,19 @@ void commit_batch_note(struct commit_batch *a, uint64_t index, struct span confi
     a->configuration_index = index;
 }
 
+void commit_batch_describe(const struct commit_batch *a, Store__Checkpoint *ret_about)
+{
+    const struct statedb_applied *applied = statedb_get_applied(a->statedb);
+    store__checkpoint__init(ret_about);
+    ret_about->index = applied->index;
+    ret_about->term = applied->term;
+    ret_about->hash = applied->hash;
+    ret_about->configuration_index = a->configuration_index;
+    ret_about->configuration.data = (uint8_t *)a->configuration.data;
+    ret_about->configuration.len = a->configuration.size;
+    ret_about->stamp_us = a->stamp_us;
+}
+
 bool commit_batch_is_overdue(const struct commit_batch *a)
 {
     return a->steady_us && a->steady_us(a->clock_arg) > a->until_us;
@@ -133,7 +146,9 @@ int commit_batch_step(struct commit_batch *a, uint64_t apply_to, struct proposal
            (index == a->applied || !commit_batch_is_overdue(a))) {
         struct consensus_entry e;
         index++;
-        if (!consensus_entry(a->core, index, &e))
+        if (a->given)
+            e = a->given[index - a->given_index];
+        else if (!consensus_entry(a->core, index, &e))
             rc = commit_batch_read_back(index, &e, a);
         if (rc < 0)
             break;

@@ -2,13 +2,14 @@
 /* Applies committed log entries to the state database: all ready entries in one batch, with one
  * applied row. Matches them with this node's proposals.
  *
- * Plain data on the replication thread; core may be set later than the rest. */
+ * Plain data on the thread that owns the state; core may be set later than the rest. */
 #pragma once
 
 #include <stdint.h>
 
 #include "base/util/arena.h"
 #include "base/util/strbuf.h"
+#include "presenced/store/v1/checkpoint.pb-c.h"
 #include "replication/commit_watch.h"
 #include "replication/log/raftdb.h"
 #include "replication/raft/consensus.h"
@@ -25,6 +26,9 @@ enum {
 struct commit_batch {
     struct consensus *core;
     struct raftdb *raftdb;
+    /* If not NULL, it replaces those two: the entries from given_index on. */
+    const struct consensus_entry *given;
+    uint64_t given_index;
     struct statedb *statedb;
     struct proposer *own;
     bool is_witness; /* applies only cluster commands */
@@ -54,6 +58,9 @@ void commit_batch_done(struct commit_batch *a);
 
 /* Records the membership in force at index. */
 void commit_batch_note(struct commit_batch *a, uint64_t index, struct span configuration);
+
+/* Describes the state for a manifest, without files. It borrows the configuration. */
+void commit_batch_describe(const struct commit_batch *a, Store__Checkpoint *ret_about);
 
 /* For consensus_config.read_entry; arg is the commit_batch. */
 int commit_batch_read_back(uint64_t index, struct consensus_entry *ret_entry, void *arg);

@@ -8,6 +8,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/container_of.h"
 #include "base/util/err.h"
+#include "base/util/macros.h"
 #include "base/util/mem.h"
 #include "cluster/cluster.h"
 #include "cluster/ha/state_repair.h"
@@ -208,7 +209,8 @@ static void backup_describe(struct backup_ask *ask)
     const char *domain = directory_account_domain(call);
     Admin__Backup answer = ADMIN__BACKUP__INIT;
     /* The format is read after the checkpoint was taken, so it is never too low. */
-    answer.format = 1 + backup_level(services_context_of(call)->replica);
+    const uint32_t level = backup_level(services_context_of(call)->replica);
+    answer.format = 1 + MAX(level, ask->source_request.tail_level);
     if (!domain || !backup_list_files(call, manifest, &answer)) {
         rpc_call_fail(call, RPC_STATUS_INTERNAL, NULL, "cannot read the checkpoint's manifest");
         return;
@@ -225,7 +227,7 @@ static void backup_describe(struct backup_ask *ask)
 }
 
 /* The linearizable read has ended. Continue even if it failed for lack of a leader, when a
- * backup may be needed most; the reply then has is_alone set. */
+ * backup may be needed most. It then has the whole log, and the reply has is_alone set. */
 static void backup_is_up_to_date(struct read_index_read *read, void *owner)
 {
     struct backup_ask *ask = CONTAINER_OF(read, struct backup_ask, read);
@@ -234,6 +236,7 @@ static void backup_is_up_to_date(struct read_index_read *read, void *owner)
     (void)owner;
     replica_status(replica, &status);
     ask->source_request.index = status.applied_index;
+    ask->source_request.wants_tail = read->rc < 0;
     ask->source_request.form = backup_level(replica) < LEVEL_BACKUP_REFERENCES &&
                                        status.store_size <= BACKUP_HASHED_SIZE_MAX
                                    ? CHECKPOINT_SOURCE_HASHED
