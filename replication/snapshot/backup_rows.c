@@ -359,28 +359,58 @@ static bool extract_has_twin(struct extract_step *s, const Store__MessageRow *m,
     return copy.is_found;
 }
 
+static bool extract_has_archive(struct extract_step *s, struct span address)
+{
+    READ_OWNED Store__UserRow *user = NULL;
+    READ_OWNED Store__RoomRow *room = NULL;
+
+    return extract_is(s, read_user(s->x->live, address, &user)) ||
+           (extract_is(s, read_room(s->x->live, address, &room)) && !room->host_peer);
+}
+
+/* Whether the backup's user or room with that address existed at this index. */
+static bool extract_existed(struct extract_step *s, struct span address, uint64_t index)
+{
+    READ_OWNED Store__UserRow *user = NULL;
+
+    if (!extract_is(s, read_backup_owner(s->x->backup, index, s->arena, &address)))
+        return false;
+    return !extract_is(s, read_user(s->x->backup, address, &user)) ||
+           user->created_index <= index;
+}
+
+/* Replaces an address in the backup's message with that of the archive here, if there is one.
+ * An account that only the backup's side has made has another ID here. It is found by the last
+ * address that it had there, or else by the one in the message. */
+static bool extract_find_owner(struct extract_step *s, uint64_t index, struct span *address)
+{
+    const uint64_t at = MIN(index, s->x->shared_index);
+    struct span last = *address;
+
+    if (extract_existed(s, *address, at))
+        return extract_is(s, backup_rows_follow(s->x, at, s->arena, address)) &&
+               extract_has_archive(s, *address);
+    (void)extract_is(s, read_address_now(s->x->backup, index, s->arena, &last));
+    if (!extract_has_archive(s, last))
+        return extract_has_archive(s, *address);
+    *address = last;
+    return true;
+}
+
 /* Whether that party's archive should get the message. If so, replaces its address with the
- * present one. An account that only the backup's side has made is found by its address. */
+ * present one. */
 static bool extract_import_side(struct extract_step *s, struct extract_message *e,
                                 struct span only, char **party)
 {
-    const struct backup_extract *x = s->x;
     const Store__MessageRow *m = e->restored->row;
     const struct span owner = address_bare_of(span_text(*party));
-    const uint64_t at = MIN(e->restored->index, x->shared_index);
-    READ_OWNED Store__UserRow *user = NULL;
-    READ_OWNED Store__RoomRow *room = NULL;
     CLEANUP(strbuf_done) struct strbuf address = {0};
-    struct span former = owner, now = owner;
+    struct span now = owner;
 
     const Store__ArchiveRow *side = span_is_none(only) || span_equal(only, owner)
                                         ? extract_archive_row_of(s, e, owner)
                                         : NULL;
-    if (!side || (extract_is(s, read_backup_owner(x->backup, at, s->arena, &former)) &&
-                  !extract_is(s, backup_rows_follow(x, at, s->arena, &now))))
-        return false;
-    if (!(extract_is(s, read_user(x->live, now, &user)) ||
-          (extract_is(s, read_room(x->live, now, &room)) && !room->host_peer)))
+    if (!side || !extract_find_owner(s, e->restored->index, &now))
         return false;
     if (!extract_may_return(s, e, side, owner, now, extract_has_twin(s, m, now, side)))
         return false;
