@@ -85,9 +85,9 @@ bool former_log_is_needed(const char *dir, uint64_t node_id, const char *node_na
     CLEANUP(former_done) struct former_log f = {0};
     if (read_generations(live, &cluster) < 0)
         return true;
-    if (cluster.count == 0)
-        return false;
     former_read(&f, dir, node_id, node_name);
+    if (cluster.count == 0) /* a cluster that had an identity was set back */
+        return f.generations.count > 0 || f.is_only_voter;
     /* Without a takeover, a quorum of the other nodes has had every committed entry. */
     READ_OWNED Store__NodeRow *row = NULL;
     if (!f.is_whole && (f.raftdb || f.statedb) && read_node(live, node_id, &row) == 1 &&
@@ -98,5 +98,6 @@ bool former_log_is_needed(const char *dir, uint64_t node_id, const char *node_na
     /* An only voter that was set back with its memory commits within its old generation. */
     if (answer != GENERATIONS_UNKNOWN)
         return answer == GENERATIONS_OTHER || f.is_only_voter;
-    return f.index >= cluster.items[0].index || cluster.count == GENERATIONS_MAX;
+    return f.is_only_voter || f.generations.count > 0 || f.index >= cluster.items[0].index ||
+           cluster.count == GENERATIONS_MAX;
 }

@@ -18,10 +18,13 @@ bool pair_has_diverged(const struct pair_history *history, const Store__PairTake
      */
     const enum generations_answer answer =
         generations_compare(survivor, UINT64_MAX, history->commit_index, history->generation);
-    if (answer != GENERATIONS_UNKNOWN) /* a node that commits alone diverges at any moment */
-        return answer == GENERATIONS_OTHER ||
-               (digest && history->digest && digest != history->digest) ||
-               (history->is_voter && history->partner == 0 && !history->is_waiting);
-    return (history->is_voter && history->partner != takeover->survivor_id) ||
+    /* A node that commits alone diverges at any moment. */
+    if ((digest && history->digest && digest != history->digest) ||
+        (history->is_voter && history->partner == 0 && !history->is_waiting))
+        return true;
+    if (answer != GENERATIONS_UNKNOWN)
+        return answer == GENERATIONS_OTHER;
+    return (history->is_voter && history->partner &&
+            history->partner != takeover->survivor_id) ||
            history->index > takeover->last_index || history->term > takeover->last_term;
 }

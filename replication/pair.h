@@ -10,9 +10,9 @@
  * committed entry. At an operator's command it appends the entries of a recovery (recovery.h).
  * Its partner must then join again under a new id, unless it has diverged.
  *
- * A node that starts as the only voter may be an old copy. From command level 5 on, it commits
- * nothing until its partner's log has proved to be no newer (history.h), or until a takeover. A
- * partner that is ahead of it may take over without a vote.
+ * A node that starts as the only voter may be an old copy. It commits nothing until its
+ * partner's log has proved to be no newer (history.h), or until a takeover. From command level
+ * 5 on, a partner that is ahead of it may take over without a vote.
  *
  * replicator_pair.c does all this. The functions here are pure. */
 #pragma once

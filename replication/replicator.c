@@ -97,6 +97,14 @@ static void share(struct replicator *r)
 
 void replicator_carry_out(struct replicator *r, const struct consensus_update *u)
 {
+    /* Raft paper, 5.4: a leader has every committed entry, unless its voters were set back. */
+    if (u->truncate_from > 0 && u->truncate_from <= r->run.applied) {
+        replicator_fail(r, ERR_CORRUPT,
+                        "this node and the leader have diverged: the leader has run on an old "
+                        "copy of its data_dir; save this node's data_dir before you start it "
+                        "again");
+        return;
+    }
     if (u->has_vote) {
         const struct log_record_vote vote = {.term = u->term, .voted_for = u->voted_for};
         const int rc = raftdb_write_vote(r->raftdb, &vote);
@@ -376,15 +384,7 @@ void replicator_received(struct replicator *r, uint64_t from, struct span messag
 
 void replicator_describe_state(const struct replicator *r, Store__Checkpoint *ret_about)
 {
-    const struct statedb_applied *applied = statedb_get_applied(r->statedb);
-    store__checkpoint__init(ret_about);
-    ret_about->index = applied->index;
-    ret_about->term = applied->term;
-    ret_about->hash = applied->hash;
-    ret_about->configuration_index = r->run.configuration_index;
-    ret_about->configuration.data = (uint8_t *)r->run.configuration.data;
-    ret_about->configuration.len = r->run.configuration.size;
-    ret_about->stamp_us = r->run.stamp_us;
+    commit_batch_describe(&r->run, ret_about);
 }
 
 void replicator_pin(struct replicator *r, uint64_t index)

@@ -3,7 +3,9 @@
 #include "base/util/cleanup.h"
 #include "replication/log/crc32c.h"
 #include "replication/raft/command.h"
+#include "replication/raft/level.h"
 #include "replication/read/read_generations.h"
+#include "replication/read/read_node.h"
 #include "replication/replicator_core.h"
 #include "replication/state/statedb.h"
 
@@ -88,6 +90,16 @@ static enum history_role history_role(const struct replicator *r)
     return r->pair.is_marked ? HISTORY_OFFERED : HISTORY_VOTER;
 }
 
+/* An empty list of generations proves nothing, because a failed read leaves that too. */
+static uint64_t history_early_index(const struct replicator *r)
+{
+    uint32_t level = 0;
+    if (r->history.generations.count > 0 || replicator_install_is_under_way(r) ||
+        replicator_repair_is_needed(r) || read_node_level(statedb_view(r->statedb), &level) < 0)
+        return 0;
+    return level < LEVEL_GENERATIONS ? statedb_get_applied(r->statedb)->index : 0;
+}
+
 struct history_report replicator_history_own(const struct replicator *r)
 {
     const struct generations *g = &r->history.generations;
@@ -113,8 +125,9 @@ struct history_report replicator_history_own(const struct replicator *r)
 static enum history_verdict history_verdict_now(const struct replicator *r,
                                                 const struct history_member *m)
 {
-    const bool lags = generations_compare(&r->history.generations, consensus_last(r->consensus),
-                                          m->report.commit_index,
+    const uint64_t last = consensus_last(r->consensus);
+    const bool lags = (m->report.commit_generation && m->report.commit_index > last) ||
+                      generations_compare(&r->history.generations, last, m->report.commit_index,
                                           m->report.commit_generation) == GENERATIONS_OTHER;
     return m->verdict == HISTORY_AGREES && lags ? HISTORY_LAGS : m->verdict;
 }
@@ -124,7 +137,8 @@ struct history_report replicator_history_report(struct replicator *r,
 {
     struct replicator_history *h = &r->history;
     struct history_report own = replicator_history_own(r);
-    if (own.role != HISTORY_NO_PAIR && own.last_generation) {
+    if (own.role == HISTORY_ONLY_VOTER ||
+        (own.role != HISTORY_NO_PAIR && own.last_generation)) {
         if (h->digest_index != own.last_index)
             h->digest = replicator_history_digest(r, own.last_index);
         h->digest_index = own.last_index;
@@ -172,8 +186,10 @@ enum history_verdict replicator_history_received(struct replicator *r,
                                                  enum history_verdict *ret_own,
                                                  enum history_verdict *ret_theirs)
 {
-    const struct history_report own = replicator_history_own(r), *theirs = &p->history;
+    const struct history_report *theirs = &p->history;
+    struct history_report own = replicator_history_own(r);
     struct history_member *m = &member->history;
+    own.early_index = theirs->commit_generation ? history_early_index(r) : 0;
     m->diverged_ms = m->boot_id == p->start.boot_id ? m->diverged_ms : 0;
     m->boot_id = p->start.boot_id;
     m->report = *theirs;

@@ -16,7 +16,7 @@ static struct pair_history look_history(const struct replicator *r)
                                    .term = statedb_get_applied(r->statedb)->term,
                                    .is_voter = membership_is_voter(members, r->config->node_id),
                                    .partner = pair_partner(members, r->config->node_id)};
-    if (members->count == 2 && own.commit_generation)
+    if (members->count == 2 && (own.commit_generation || history.is_waiting))
         history.digest = replicator_history_digest(r, own.commit_index);
     /* A crash loses the commit index, but not what the others have reported as applied. */
     for (size_t i = 0; i < r->positions.count; i++)

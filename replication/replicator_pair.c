@@ -173,7 +173,8 @@ void replicator_pair_compared(struct replicator *r, uint64_t member, enum histor
         pair_set_held(r, false);
 }
 
-/* A partner that has never been up is still joining, and has had no vote to hand over. */
+/* A partner that has never been up is still joining, and has had no vote to hand over. A copy
+ * from before an upgrade waits too, as far back as a takeover can end the wait. */
 static bool pair_must_wait(const struct replicator *r)
 {
     READ_OWNED Store__NodeRow *row = NULL;
@@ -181,7 +182,8 @@ static bool pair_must_wait(const struct replicator *r)
         return false;
     if (r->pair.is_behind || !pair_has_replayed(r))
         return true;
-    return r->history.generations.count > 0 &&
+    return (r->history.generations.count > 0 ||
+            read_node_has_level(statedb_view(r->statedb), LEVEL_PAIR)) &&
            read_node(statedb_view(r->statedb), pair_other_member(r), &row) == 1 &&
            row->epoch > 0 && !row->is_removed;
 }

@@ -55,6 +55,14 @@ static void peer_send_position(struct replicator *r, uint64_t to)
     peer_send(r, to, &(struct raft_rpc){.kind = RAFT_RPC_POSITION, .group = r->config->group});
 }
 
+static void peer_answer_position(struct replicator *r, uint64_t to)
+{
+    const struct positions_member *member =
+        positions_member(&r->positions, to, consensus_membership(r->consensus));
+    if (member && r->io.now_ms(r->io.arg) - member->sent_ms >= PEER_POSITION_MS / 2)
+        peer_send_position(r, to);
+}
+
 /* Followers send each other nothing else, but one of them may be the next leader. */
 static void peer_spread_position(struct replicator *r)
 {
@@ -219,12 +227,24 @@ uint64_t replicator_peer_wake_ms(const struct replicator *r)
 
 /* ---- Incoming messages ------------------------------------------------------------------- */
 
+/* Once a committed entry has a generation, every member runs a release that sends reports. An
+ * only voter that has that entry applies it without this node. */
+static bool peer_lacks_committed(const struct replicator *r,
+                                 const struct history_report *theirs)
+{
+    if (theirs->verdict == HISTORY_LAGS)
+        return true;
+    return !theirs->commit_generation &&
+           (!theirs->stamp || theirs->role == HISTORY_ONLY_VOTER) &&
+           generations_at(&r->history.generations, r->run.applied);
+}
+
 static void peer_consensus(struct replicator *r, uint64_t from, struct consensus_message *m,
                            const struct history_report *theirs)
 {
     /* Raft paper, 5.4: a leader has every committed entry, unless its voters were set back. */
-    if (theirs->verdict == HISTORY_LAGS && m->term >= consensus_term(r->consensus) &&
-        (m->type == CONSENSUS_APPEND || m->type == CONSENSUS_INSTALL))
+    if ((m->type == CONSENSUS_APPEND || m->type == CONSENSUS_INSTALL) &&
+        m->term >= consensus_term(r->consensus) && peer_lacks_committed(r, theirs))
         return;
     if ((!theirs->commit_generation || r->history.generations.count == 0) &&
         replicator_pair_is_conflict(r, m)) {
@@ -279,6 +299,8 @@ static bool peer_compare_positions(struct replicator *r, uint64_t from,
     } else if (positions_is_behind(&r->positions, position, consensus_term(r->consensus),
                                    consensus_last(r->consensus))) {
         verdict = HISTORY_SET_BACK;
+    } else if (member && r->history.generations.count == 0) {
+        replicator_pair_compared(r, member->id, HISTORY_AGREES, HISTORY_NONE);
     }
     if (verdict == HISTORY_SET_BACK) {
         peer_fail_set_back(r, position);
@@ -306,6 +328,10 @@ void replicator_peer_received(struct replicator *r, uint64_t from, struct span m
         return;
     switch (m.kind) {
     case RAFT_RPC_POSITION:
+        /* It may be waiting for this node, whose log is too short to name it. */
+        if (m.position.history.role == HISTORY_ONLY_VOTER &&
+            !membership_find(consensus_membership(r->consensus), from))
+            peer_answer_position(r, from);
         break;
     case RAFT_RPC_CONSENSUS:
         peer_consensus(r, from, &m.consensus, &m.position.history);

@@ -45,6 +45,20 @@ static bool history_has_diverged(const struct generations *g, const struct histo
            (digest && theirs->last_digest && digest != theirs->last_digest);
 }
 
+/* The same for a log without generations. Its node can tell once it has applied as many entries
+ * as the other has committed. Until then the other can, if those entries are an only voter's,
+ * because they count as committed. */
+static bool history_has_diverged_early(const struct history_report *own,
+                                       const struct history_report *theirs, uint32_t digest)
+{
+    if (theirs->commit_generation)
+        return own->early_index >= theirs->commit_index;
+    return own->commit_generation && theirs->role == HISTORY_ONLY_VOTER &&
+           theirs->last_index <= own->commit_index &&
+           (history_is_ahead(theirs, own) ||
+            (digest && theirs->last_digest && digest != theirs->last_digest));
+}
+
 /* Since its term as the only voter began, every entry of the pair has come from this node,
  * which syncs it first. So a voter with another such entry knows a history that this node has
  * lost, although it may have forgotten that the entry is committed. */
@@ -64,11 +78,14 @@ enum history_verdict history_compare(const struct generations *g,
                                      bool is_marked)
 {
     const bool is_behind = history_is_ahead(theirs, own);
-    if (history_has_diverged(g, own, theirs, digest) || history_has_lost_vote(g, own, theirs))
+    if (history_has_diverged(g, own, theirs, digest) ||
+        history_has_diverged_early(own, theirs, digest) ||
+        history_has_lost_vote(g, own, theirs))
         return HISTORY_DIVERGED;
     /* The only voter sends no entry before it is synced, so no log is ahead of its own. */
+    const bool has_identity = own->commit_generation || theirs->commit_generation;
     const bool is_outdated =
-        is_behind && ((own->role == HISTORY_ONLY_VOTER && own->commit_generation) ||
+        is_behind && ((own->role == HISTORY_ONLY_VOTER && has_identity) ||
                       (history_is_pair(own, theirs) && theirs->role == HISTORY_STANDBY));
     if (!history_is_pair(own, theirs))
         return (is_marked && !history_votes_alone(own)) || is_outdated ? HISTORY_SET_BACK

@@ -9,6 +9,9 @@
  * an outdated stamp, so it must compare again. A pair's only voter can commit meanwhile, so a
  * pair also compares a digest of the last entry.
  *
+ * A copy from before command level 5 has no generations. It cannot get them without the other
+ * members, so it lacks every entry that has one.
+ *
  * Pure; plain data. */
 #pragma once
 
@@ -46,6 +49,7 @@ struct history_report {
     uint64_t heard; /* the stamp of the report that the verdict is about */
     enum history_verdict verdict;
     uint64_t members_term; /* not sent: of the last applied membership change; 0: not known */
+    uint64_t early_index;  /* not sent: an applied entry before command level 5; 0: not known */
 };
 
 /* What is known of one member in this process. */

@@ -18,8 +18,9 @@ from occupant import create, hear, say
 from pairs import (LIMIT_S, archive, node_id, recover, set_up, status, take_over, wait_diverged,
                    wait_rejoined, wait_whole)
 from provisioning import findings
-from server import DOMAIN, Cluster, Server
-from wire import CLIENT, signed_in
+from released import RELEASE_0_5_0, released_build
+from server import DOMAIN, PASSWORD, Cluster, Server
+from wire import CLIENT, can_sign_in, signed_in
 
 UNUSABLE = 3  # exit status of presenced
 WAITS = "has the only vote, but refuses changes"
@@ -54,6 +55,48 @@ def reverted_pair(stops_first):
             node.stop()
         set_back(n2, copy)
         yield made, newer
+
+
+@contextlib.contextmanager
+def reverted_upgrade(stops_first):
+    """n1 is set back to a snapshot of its data as the only voter of release 0.5.0, whose log has
+    no identity. Both nodes are off. Since the snapshot, bob was disabled."""
+    old = released_build(RELEASE_0_5_0)
+    with contextlib.closing(Cluster(0)) as made:
+        n1, n2 = made.fresh(), made.fresh()
+        new, n1.build, n2.build = n1.build, old, old
+        n2.join(n1.start())
+        n1.insist("setting", "set", "failover.hand_over_vote", "true")
+        set_up(made)
+        n2.stop()
+        n1.stop()
+        copy = copy_data(n1)
+        n1.build = new
+        wait_status(n1.start(), WAITS)
+        wait_whole(made)  # a partner of that release ends the wait too
+        n2.stop()
+        n2.build = new
+        wait_whole(made)
+        newer = write(n1, 5, "newer")
+        n1.ctl("user", "disable", "bob")
+        for node in sorted(made.nodes, key=lambda node: node.name != stops_first):
+            node.stop()
+        set_back(n1, copy)
+        yield made, newer
+
+
+def is_enabled(node, user):
+    return can_sign_in(node, user, PASSWORD.format(user))
+
+
+def join_again(made, node, other):
+    """Step 3 of "Diverged nodes" in pair.md."""
+    former_id = node_id(node)
+    node.stop()
+    for path in (node.folder / "data").iterdir():
+        if path.name not in ("spool", "uploads"):
+            shutil.rmtree(path) if path.is_dir() else path.unlink()
+    wait_rejoined(made, node.join(other), former_id)
 
 
 def back_up(node):
@@ -100,17 +143,109 @@ def the_messages_of_a_diverged_node_return_by_a_restore():
         expect(len(archive(n1, "carol")) == len(newer))
 
         texts += write(n1, 5, "spooled")
-        source, former_id = back_up(n1), node_id(n1)
-        n1.stop()
-        spool = (n1.folder / "data/spool").read_bytes()
-        n1.forget_all()
-        (n1.folder / "data/spool").write_bytes(spool)
-        wait_rejoined(made, n1.join(n2), former_id)
+        source = back_up(n1)
+        join_again(made, n1, n2)
         expect("diverged" not in status(n2).stderr)
         for _ in range(2):
             n2.ctl("backup", "restore", *source, "--since", "2020-01-01")
             expect_archives(made.nodes, texts)
             expect(sorted(archive(n2, "alice")) == sorted(texts))
+
+
+@case
+def a_snapshot_from_before_an_upgrade_waits_for_its_partner():
+    for stops_first in ("n1", "n2"):
+        with reverted_upgrade(stops_first) as (made, newer):
+            n1, n2 = made.nodes
+            former_id = node_id(n1)
+            spooled = write(n1.start(), 3, "spooled")
+            n1.stop()
+            wait_status(n1.start(), WAITS)
+            n2.spawn()
+            if stops_first == "n2":
+                wait_status(n2, "n1 was set back to an old copy, and n2 has newer data")
+                says(n2.ctl("node", "takeover", "n1", "--yes"), OK, "full service")
+            wait_rejoined(made, n1, former_id)
+            expect_archives(made.nodes, newer + spooled)
+            expect(not is_enabled(n1, "bob"))
+
+
+@case
+def a_snapshot_with_the_former_release_diverges():
+    """That release commits alone at once. Its log ends before or after the partner's."""
+    for count in (3, 100):
+        with reverted_upgrade("n2") as (made, newer):
+            n1, n2 = made.nodes
+            n1.build = released_build(RELEASE_0_5_0)
+            alone = write(n1.start(), count, "alone")
+            n1.stop()
+            n1.build = n2.build
+            n1.start()
+            n2.start()
+            wait_diverged(made.nodes)
+            expect(archive(n2, "carol") == newer and not is_enabled(n2, "bob"))
+            source = back_up(n1)
+            n1.stop()
+            n2.stop()
+            says(recover(n2, "--confirm", DOMAIN), OK)
+            n2.start().ctl("backup", "restore", *source, "--since", "2020-01-01")
+            expect_archives([n2], newer + alone)
+
+
+@case
+def a_backup_without_a_quorum_has_the_end_of_the_log():
+    """The node has crashed before it has stored the last changes in its state."""
+    with contextlib.closing(Cluster(2)) as made, contextlib.closing(Server(name="spare")) as spare:
+        n1, n2 = set_up(made).nodes
+        copy = copy_data(n1)
+        flushed = write(n2, 5, "flushed")
+        n2.flush()
+        n2.ctl("user", "disable", "bob")
+        newer = flushed + write(n2, 200, "newer")
+        n2.kill()
+        set_back(n1, copy)
+        says(take_over(n1.start(), n2), OK)
+        n2.start()
+        wait_diverged(made.nodes)
+        applied = archive(n2, "carol")
+        source = back_up(n2)
+        expect(len(applied) < len(newer) and archive(n2, "carol") == applied, len(applied))
+        join_again(made, n2, n1)
+        n2.ctl("backup", "restore", *source, "--since", "2020-01-01")
+        expect_archives(made.nodes, newer)
+
+        spare.start_blank().ctl("cluster", "restore", *source, "--isolated")
+        expect(archive(spare.wait_clients(), "carol") == newer and not is_enabled(spare, "bob"))
+        says(spare.ctl("audit"), OK, "SetDisabled")
+
+
+@case
+def users_who_are_created_again_get_their_messages():
+    def send(node, sender, recipient):
+        wire = signed_in(node, sender)
+        wire.enable()
+        wire.message(f"{recipient}@{DOMAIN}", f"{sender} to {recipient}")
+        wire.wait_acknowledged(1)
+        wire.leave()
+
+    with reverted_pair("n1") as (made, _):
+        n1, n2 = made.nodes
+        copy = copy_data(n2)
+        says(take_over(n2.start(), n1), OK)
+        n2.add_users("dan", "eve", "fay")
+        for recipient in ("eve", "fay", "bob"):
+            send(n2, "dan", recipient)
+        n2.ctl("user", "rename", "fay", "faye")
+        source = back_up(n2)
+        set_back(n2, copy)
+        says(take_over(n2.start(), n1), OK)
+        n2.add_users("dan", "eve", "faye")
+        for _ in range(2):
+            n2.ctl("backup", "restore", *source, "--since", "2020-01-01")
+            found = {user: archive(n2, user) for user in ("dan", "eve", "faye", "bob")}
+            expect(found == {"dan": ["dan to eve", "dan to fay", "dan to bob"],
+                             "eve": ["dan to eve"], "faye": ["dan to fay"],
+                             "bob": ["dan to bob"]}, found)
 
 
 @case

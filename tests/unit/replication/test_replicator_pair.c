@@ -237,6 +237,9 @@ static void histories_are_compared_with_the_end_of_the_log(void **state)
         {"a later entry", {.index = 11, .term = 3, .is_voter = true, .partner = 1}, true},
         {"a later term", {.index = 9, .term = 4, .is_voter = true, .partner = 1}, true},
         {"the only voter", {.index = 9, .term = 3, .is_voter = true, .partner = 0}, true},
+        {"the only voter, which waits",
+         {.index = 9, .term = 3, .is_voter = true, .is_waiting = true},
+         false},
         {"another partner", {.index = 9, .term = 3, .is_voter = true, .partner = 7}, true},
     };
     const Store__PairTakeover takeover = {.last_index = 10, .last_term = 3, .survivor_id = 1};

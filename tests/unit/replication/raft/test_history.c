@@ -102,6 +102,62 @@ static void the_only_voter_overwrites_no_entry_since_it_became_that(void **state
     }
 }
 
+static void an_only_voter_without_generations_must_have_only_this_logs_entries(void **state)
+{
+    static const struct {
+        const char *name;
+        enum history_role theirs;
+        uint64_t last_index, last_term;
+        uint32_t digest;
+        enum history_verdict verdict;
+    } rows[] = {
+        {"a prefix", HISTORY_ONLY_VOTER, 12, 2, DIGEST, HISTORY_AGREES},
+        {"no digest", HISTORY_ONLY_VOTER, 12, 2, 0, HISTORY_AGREES},
+        {"another entry", HISTORY_ONLY_VOTER, 12, 2, DIGEST + 2, HISTORY_DIVERGED},
+        {"a later term", HISTORY_ONLY_VOTER, 12, 3, 0, HISTORY_DIVERGED},
+        {"it has not applied its log yet", HISTORY_ONLY_VOTER, 30, 3, 0, HISTORY_AGREES},
+        {"a voter's may be uncommitted", HISTORY_VOTER, 12, 1, DIGEST + 2, HISTORY_AGREES},
+    };
+    (void)state;
+    for (size_t i = 0; i < COUNT_OF(rows); i++) {
+        const struct history_report own = report_of(HISTORY_STANDBY, OWN_LAST, OWN_LAST);
+        const struct history_report theirs = {.commit_index = rows[i].last_index,
+                                              .last_index = rows[i].last_index,
+                                              .last_term = rows[i].last_term,
+                                              .last_digest = rows[i].digest,
+                                              .role = rows[i].theirs};
+        if (history_compare(&own_log, &own, &theirs, DIGEST, false) != rows[i].verdict)
+            fail_msg("%s", rows[i].name);
+    }
+}
+
+static void a_log_without_generations_lacks_the_entries_that_have_one(void **state)
+{
+    static const struct {
+        const char *name;
+        enum history_role own, theirs;
+        uint64_t early_index, last_index;
+        enum history_verdict verdict;
+    } rows[] = {
+        {"a replay", HISTORY_NO_PAIR, HISTORY_NO_PAIR, 8, 30, HISTORY_AGREES},
+        {"other entries", HISTORY_NO_PAIR, HISTORY_NO_PAIR, OWN_COMMIT, 30, HISTORY_DIVERGED},
+        {"an old only voter", HISTORY_ONLY_VOTER, HISTORY_VOTER, 8, 8, HISTORY_BEHIND},
+        {"it has run alone", HISTORY_ONLY_VOTER, HISTORY_VOTER, 30, 30, HISTORY_DIVERGED},
+    };
+    (void)state;
+    for (size_t i = 0; i < COUNT_OF(rows); i++) {
+        const struct history_report theirs = report_of(rows[i].theirs, OWN_COMMIT, OWN_LAST);
+        const struct history_report own = {.commit_index = rows[i].early_index,
+                                           .early_index = rows[i].early_index,
+                                           .last_index = rows[i].last_index,
+                                           .last_term = 2,
+                                           .role = rows[i].own};
+        if (history_compare(&(struct generations){0}, &own, &theirs, 0, false) !=
+            rows[i].verdict)
+            fail_msg("%s", rows[i].name);
+    }
+}
+
 static void a_verdict_counts_only_for_a_recent_report_of_this_process(void **state)
 {
     (void)state;
@@ -123,6 +179,8 @@ int main(void)
         cmocka_unit_test(roles_and_marks_decide_between_logs_of_one_history),
         cmocka_unit_test(other_entries_are_a_divergence_unless_they_may_be_uncommitted),
         cmocka_unit_test(the_only_voter_overwrites_no_entry_since_it_became_that),
+        cmocka_unit_test(an_only_voter_without_generations_must_have_only_this_logs_entries),
+        cmocka_unit_test(a_log_without_generations_lacks_the_entries_that_have_one),
         cmocka_unit_test(a_verdict_counts_only_for_a_recent_report_of_this_process),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
