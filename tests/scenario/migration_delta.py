@@ -39,7 +39,7 @@ def old(name):
     return f"{name}@{cisco.ROOM_SERVICE}"
 
 
-def migrate(*options, at=None, **tables):
+def migrate(*options, at=None, is_dated=True, **tables):
     """Each table is its rows, or the content of its file."""
     at = at or node()
     folder = at.folder / f"dump{next(numbers)}"
@@ -47,7 +47,8 @@ def migrate(*options, at=None, **tables):
     for name, rows in tables.items():
         text = rows if isinstance(rows, str | bytes) else "".join(map(cisco.copy_text, rows))
         (folder / f"{name}.csv").write_bytes(text if isinstance(text, bytes) else text.encode())
-    return document(at, "migrate", "cisco", folder, *cisco.as_of_now(), *options)
+    date = cisco.as_of_now() if is_dated else ()
+    return document(at, "migrate", "cisco", folder, *date, *options)
 
 
 def counted(report, column="imported"):
@@ -336,7 +337,7 @@ def a_migration_of_release_0_3_0_is_continued():
             newest, earlier.build = earlier.build, released.released_build(released.RELEASE_0_3_0)
             earlier.join(cluster.nodes[0]) if cluster.living() else earlier.start()
         cluster.nodes[0].add_users("alice", "bob", "carol")
-        migrate(at=cluster.nodes[0], **first)
+        migrate(at=cluster.nodes[0], is_dated=False, **first)
         for upgraded in cluster.nodes:
             upgraded.stop()
             upgraded.build = newest
