@@ -30,8 +30,6 @@ static void cluster_go(struct cluster *c)
 /* Returns whether the handover needs more time. */
 static bool cluster_hand_over(struct cluster *c, uint64_t now_ms)
 {
-    if (!c->service.limits.hands_over_vote)
-        return false;
     node_view_read(&c->view, replica_view(c->replica), &c->group);
     const enum handover_verdict verdict = handover_judge(&c->view, &c->group, now_ms);
     if (verdict == HANDOVER_NONE)

@@ -173,6 +173,14 @@ lower_disk_reserve() { # NODE
     wait_until ctl_on "$1" setting set replication.disk_reserve 256MiB
 }
 
+# The demo's short password breaks every rule.
+allow_short_passwords() { # NODE
+    run_on "$1" setting set password.length_min 0
+    run_on "$1" setting set password.admin_length_min 0
+    run_on "$1" setting set password.reject_name false
+    run_on "$1" setting set password.reject_common false
+}
+
 # A demo needs no backup. A cluster of one node has no other clock to confirm its time, so after
 # a month's pause it would warn for a day.
 prepare_checks() { # NODE
@@ -200,13 +208,6 @@ configure_login() { # NODE
     done
     put "$1" oauthclient web-chat --description 'Web chat' "${pages[@]}"
     put "$1" appuser axl --role axl --password-stdin
-}
-
-# Applies the recommended values once, so that a later run keeps the user's changes.
-recommend() { # NODE
-    [ ! -f "$state/$1/recommended" ] || return 0
-    run_on "$1" setting recommend
-    touch "$state/$1/recommended"
 }
 
 # Makes the users members of a room, and has them write there and to each other, once.
@@ -260,7 +261,7 @@ step_telephony() {
     lower_disk_reserve t1
     wait_until ctl_on t1 cluster status
     prepare_checks t1
-    recommend t1
+    allow_short_passwords t1
     configure_login t1
     put t1 template phone-users --home-cluster --im-enabled=false --service-profile central-imp
     sync_users t1 phone-users
@@ -301,7 +302,7 @@ step_ils() {
     lower_disk_reserve t2
     wait_until ctl_on t2 cluster status
     prepare_checks t2
-    recommend t2
+    allow_short_passwords t2
     configure_login t2
     run_on t2 setting set dns.servers "$(dns_server)"
     put t2 user heidi --im-enabled=false --directory-uri "heidi@$domain" --password-stdin
@@ -336,9 +337,9 @@ step_peer() {
     lower_disk_reserve p1
     wait_until ctl_on p1 cluster status
     prepare_checks p1
+    allow_short_passwords p1
     run_on p1 setting set check.ignored_hosts "$domain"
     ctl_on p1 user show grace >/dev/null 2>&1 || run_on p1 user add grace --password-stdin <<<"$password"
-    recommend p1
     run_on p1 user update grace --first-name Grace --last-name Example
     if ! ctl_on p1 peer show central >/dev/null 2>&1; then
         ctl_on n1 peer token p1 2>>"$step_log" >"$state/token" || run_on n1 peer token p1

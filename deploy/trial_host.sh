@@ -76,7 +76,6 @@ trial_configure() { # FOLDER
     trial_insist setting set replication.disk_reserve 256MiB
     trial_insist setting set backup.warning_days 0
     trial_insist setting set upload.url "https://$host:5443"
-    trial_insist setting recommend
     trial_ctl ucservice show trial >/dev/null 2>&1 || trial_insist ucservice add trial --host "$host"
     trial_ctl profile show trial >/dev/null 2>&1 || trial_insist profile add trial --im-primary trial --default
     for person in "${trial_people[@]}"; do

@@ -176,5 +176,10 @@ bool node_preflight_machine(const struct node_config *config, struct strbuf *out
     is_good &= preflight_socket(config, &is_running, out);
     is_good &= preflight_listeners(config, is_running, out);
     preflight_addresses(config, out);
+    if (!config->listeners.names_sip && config->role != NODE_CONFIG_WITNESS)
+        strbuf_printf(out,
+                      "%s: note: SIP without TLS is off, so phones, gateways and trunks cannot "
+                      "use port %u; to change or confirm that, set listeners.sip.enabled\n",
+                      config->file, (unsigned)config->listeners.sip.port);
     return is_good;
 }

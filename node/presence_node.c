@@ -336,7 +336,6 @@ static void node_read_limits(struct cluster_limits *ret_limits, void *arg)
     struct cluster_settings settings;
     cluster_settings_get(&settings, replica_view(node->replica));
     *ret_limits = (struct cluster_limits){.copy_rate = settings.copy_rate,
-                                          .hands_over_vote = settings.hands_over_vote,
                                           .log_retention_ms = settings.log_retention_ms};
     (void)snprintf(ret_limits->leader_site, sizeof(ret_limits->leader_site), "%s",
                    settings.leader_site);

@@ -44,7 +44,7 @@ static void pws_server_open_service(void *arg)
 static const char *pws_server_unavailable(void *arg)
 {
     struct pws_server *server = arg;
-    if (admin_health_admission(admin_server_services(server->service.web.admin)).is_unavailable)
+    if (admin_health_admission(admin_server_services(server->service.web.admin)).is_refusing)
         return ADMISSION_UNAVAILABLE_TEXT;
     pws_server_open_service(server); /* a client may be faster than the main thread's message */
     return server->is_opened ? NULL : "This node is starting, or not part of a cluster yet";

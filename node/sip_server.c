@@ -41,7 +41,7 @@ struct sip_server {
     struct strbuf warning;
     struct atomic_cell may_serve; /* set by the main thread */
     bool is_opened;               /* on the SIP thread: the modules are or were open */
-    bool was_unavailable;         /* at the last tick */
+    bool was_refusing;            /* at the last tick */
     struct service_thread thread;
 };
 
@@ -71,10 +71,10 @@ static void sip_server_follow_admission(struct sip_server *server)
 {
     const struct admission admission =
         admin_health_admission(admin_server_services(server->context.admin));
-    sip_dispatch_set_serving(server->context.dispatch, !admission.is_unavailable);
-    if (admission.is_unfit || (admission.is_unavailable && !server->was_unavailable))
+    sip_dispatch_set_serving(server->context.dispatch, !admission.is_refusing);
+    if (admission.is_unfit || (admission.is_refusing && !server->was_refusing))
         sip_connection_close_all(server->context.transport);
-    server->was_unavailable = admission.is_unavailable;
+    server->was_refusing = admission.is_refusing;
 }
 
 static void sip_server_ticked(struct wheel_timer *timer, void *arg)
@@ -111,7 +111,7 @@ static void sip_server_open_modules(void *arg)
     }
     sip_dispatch_set_serving(
         context->dispatch,
-        !admin_health_admission(admin_server_services(context->admin)).is_unavailable);
+        !admin_health_admission(admin_server_services(context->admin)).is_refusing);
     server->tick = (struct wheel_timer){.expired = sip_server_ticked, .arg = server};
     loop_timer_after(context->loop, &server->tick, SERVER_TICK_MS);
 }

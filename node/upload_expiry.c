@@ -38,6 +38,7 @@ struct upload_expiry {
     uint64_t erasure;    /* read_upload_erasure() when it began */
     uint64_t skipped_us; /* upload_expiry_skipped_us() then */
     bool is_working;
+    bool is_for_unarchived;    /* before_us applies only to the files of no archived message */
     void (*closed)(void *arg); /* set while closing */
     void *arg;
 };
@@ -49,11 +50,20 @@ static void upload_expiry_finish(struct upload_expiry *f)
     free(f);
 }
 
+static bool upload_expiry_follows_message(const struct statedb_view *view, struct span id)
+{
+    READ_OWNED Store__UploadRow *row = NULL;
+    return read_upload(view, id, &row) < 0 ||
+           (!read_upload_is_unarchived(row) &&
+            read_upload_state_of(view, row) != READ_UPLOAD_ERASED);
+}
+
 static bool upload_expiry_is_kept(struct span id, void *arg)
 {
     const struct upload_expiry *f = arg;
-    return held_uploads_has(&f->held, id) ||
-           read_compliance_file(replica_view(f->config.replica), id, NULL) != 0;
+    const struct statedb_view *view = replica_view(f->config.replica);
+    return held_uploads_has(&f->held, id) || read_compliance_file(view, id, NULL) != 0 ||
+           (f->is_for_unarchived && upload_expiry_follows_message(view, id));
 }
 
 static bool upload_expiry_is_erased(struct span id, void *arg)
@@ -126,9 +136,12 @@ static void upload_expiry_due(struct wheel_timer *timer, void *arg)
         return;
     }
     f->skipped_us = upload_expiry_skipped_us(f);
-    f->before_us =
-        read_expiry_erasable_us(replica_view(f->config.replica), READ_EXPIRY_FILES,
-                                read_expiry_before_us(now_us, settings.upload_keep_days));
+    f->is_for_unarchived = settings.upload_keep_days == 0;
+    f->before_us = read_expiry_erasable_us(
+        replica_view(f->config.replica),
+        f->is_for_unarchived ? READ_EXPIRY_ARCHIVES : READ_EXPIRY_FILES,
+        read_expiry_before_us(now_us, f->is_for_unarchived ? settings.archive_days
+                                                           : settings.upload_keep_days));
     f->drafts_before_us = now_us > UTC_TIME_DAY_US ? now_us - UTC_TIME_DAY_US : 0;
     f->erasure = read_upload_erasure(replica_view(f->config.replica));
     f->is_working = true;

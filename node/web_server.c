@@ -106,7 +106,7 @@ static const char *web_unavailable(void *arg)
     struct web_thread *thread = arg;
     struct replica_status status;
     READ_OWNED Store__ClusterRow *cluster = NULL;
-    if (admin_health_admission(admin_server_services(thread->context.admin)).is_unavailable)
+    if (admin_health_admission(admin_server_services(thread->context.admin)).is_refusing)
         return ADMISSION_UNAVAILABLE_TEXT;
     if (atomic_cell_get(&thread->server->is_available))
         return NULL;

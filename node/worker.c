@@ -239,9 +239,8 @@ static void worker_trust(struct worker *w, const char *networks)
 }
 
 /* Reloads the admission and the redirect targets. On an error the targets stay unchanged. */
-static void worker_look_around(void *arg)
+static void worker_look_around(struct worker *w)
 {
-    struct worker *w = arg;
     struct replica_status status;
     replica_status(w->config.replica, &status);
     const int rc = redirect_read(replica_view(w->config.replica), status.node_id, &w->redirect);
@@ -260,7 +259,7 @@ static void worker_look_around(void *arg)
 static void worker_follow_admission(struct worker *w)
 {
     const struct admission now = w->admission, before = w->followed;
-    if (now.reason == before.reason && now.is_refusing == before.is_refusing)
+    if (now.reason == before.reason)
         return;
     w->followed = now;
     if (w->config.index == 0 && now.reason == ADMISSION_OPEN)
@@ -271,8 +270,7 @@ static void worker_follow_admission(struct worker *w)
         listener_set_refusing(w->ports[i].listener, now.is_refusing);
     listener_set_refusing(w->public_port.listener, now.is_refusing);
     /* A drain leaves components connected. */
-    listener_set_refusing(w->ports[C2S_LISTENER_COUNT].listener,
-                          now.is_refusing && now.is_unfit);
+    listener_set_refusing(w->ports[C2S_LISTENER_COUNT].listener, now.is_unfit);
     drain_set(w->config.im, w->config.index, &now);
     if (now.is_unfit && !before.is_unfit) { /* drain.h ends the sessions */
         c2s_service_end_logins(w->c2s);
@@ -393,9 +391,6 @@ static void worker_opened(void *arg)
         .admin = w->config.admin,
         .admission = &w->admission,
         .redirect = &w->redirect,
-        .reload_redirect = worker_look_around,
-        .redirect_arg = w,
-        .redirect_guard = w->config.redirect_guard,
         .register_limit = w->config.register_limit,
         .uploads = w->config.uploads,
         .limits = worker_limits(w, &settings)};

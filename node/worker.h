@@ -16,7 +16,6 @@ struct bosh_shared;
 struct cluster;
 struct credentials;
 struct httpd_relay;
-struct redirect_guard;
 struct register_limit;
 struct im;
 struct loop;
@@ -41,7 +40,6 @@ struct worker_config {     /* all borrowed for the worker's lifetime */
     struct pool *pool;
     struct admin_server *admin;
     struct httpd_relay *relay;
-    struct redirect_guard *redirect_guard; /* shared by the node's workers */
     struct register_limit *register_limit; /* shared by the node's workers */
     const struct upload_config *uploads;   /* NULL disables uploads */
     struct replica *replica;

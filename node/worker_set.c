@@ -20,7 +20,6 @@
 #include "node/im/sync/im_peer.h"
 #include "node/thread/loop_call.h"
 #include "node/worker.h"
-#include "node/xmpp/c2s/redirect_guard.h"
 #include "node/xmpp/core/upload_config.h"
 #include "node/xmpp/core/xmpp_metrics.h"
 #include "node/xmpp/web/bosh.h"
@@ -34,7 +33,6 @@ struct worker_set {
     struct worker_set_config config;
     char *domain;
     struct xmpp_metrics metrics;
-    struct redirect_guard redirect_guard;
     struct register_limit register_limit;
     struct upload_config uploads;
     struct im *im;
@@ -155,7 +153,6 @@ static int worker_set_start_worker(struct worker_set *workers, unsigned index)
         .pool = workers->config.pool,
         .admin = workers->config.admin,
         .relay = workers->config.relay,
-        .redirect_guard = &workers->redirect_guard,
         .register_limit = &workers->register_limit,
         .uploads = workers->uploads.web_port ? &workers->uploads : NULL,
         .replica = workers->config.replica,

@@ -179,7 +179,8 @@ static void files_answer_restore(struct rpc_call *call, const Store__Result *res
             "the file's message is expired, purged or removed; the file returns with it");
     else if (strcmp(file->state, "expired") == 0)
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,
-                      "raise the setting upload.keep_days", "the file has expired");
+                      "raise upload.keep_days, or archive.days if that is 0",
+                      "the file has expired");
     else if (result->outcome == STORE__RESULT__OUTCOME__DONE ||
              strcmp(file->state, "available") == 0)
         rpc_call_finish(call, &file->base);

@@ -62,9 +62,9 @@ static const char *list_state(const struct statedb_view *view, const Store__Uplo
     if (!row || !read_upload_is_own(row))
         return "unknown";
     cluster_settings_get(&settings, view);
-    return settings.upload_keep_days > 0 &&
-                   row->stamp_us + settings.upload_keep_days * UTC_TIME_DAY_US <
-                       monoclock_earliest_us()
+    const uint32_t days =
+        read_upload_days(row, settings.upload_keep_days, settings.archive_days);
+    return days > 0 && row->stamp_us + days * UTC_TIME_DAY_US < monoclock_earliest_us()
                ? "expired"
                : "available";
 }

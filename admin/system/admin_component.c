@@ -3,13 +3,16 @@
 
 #include <openssl/crypto.h>
 
+#include "cluster/services/core/check_report.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/core/services_propose.h"
 #include "cluster/services/directory/directory_account.h"
 #include "cluster/services/directory/directory_domain.h"
 #include "proto/auth/address.h"
+#include "replication/apply/peer/apply_component.h"
 #include "replication/raft/command.h"
 #include "replication/read/read.h"
+#include "replication/read/read_peer.h"
 #include "replication/read/read_room.h"
 #include "replication/read/read_version.h"
 #include "replication/read/routing.h"
@@ -122,4 +125,26 @@ void admin_component_set(struct rpc_call *call, const Admin__SetSettingRequest *
     services_propose_expect(call, STORE__PRECONDITION__KIND__SETTING, request->name,
                             request->version);
     services_propose(call, STORE_COMMAND(SETTING_SET, setting_set, &body), component_was_set);
+}
+
+void admin_component_check(struct check_report *report)
+{
+    const struct statedb_view *view = replica_view(report->services->replica);
+    int rc = 0;
+
+    READ_EACH (read_settings, it, view, &rc) {
+        if (!span_has_prefix(it.name, SPAN(ROUTING_SETTING)))
+            continue;
+        const struct span domain = span_from(it.name, strlen(ROUTING_SETTING));
+        const Store__PeerQueueRow *queue =
+            read_peer_queue(view, apply_component_queue(domain), &report->arena);
+        if (queue && queue->count >= ADMIN_COMPONENT_BACKLOG)
+            check_report_add(report, "federation.component", CHECK_REPORT_WARN,
+                             "check that it is connected, and answers pings (XEP-0199)",
+                             "the component %.*s has not confirmed %u stanzas",
+                             SPAN_ARG(domain), queue->count);
+    }
+    if (rc < 0)
+        check_report_add(report, "federation.component", CHECK_REPORT_WARN,
+                         "presencectl check disk", "the components cannot be read");
 }

@@ -7,7 +7,13 @@
 #include "presenced/admin/v1/admin.pb-c.h"
 #include "proto/rpc/rpc_call.h"
 
-enum { ADMIN_COMPONENT_MAX = 256, ADMIN_COMPONENT_SECRET_MIN = 8 };
+struct check_report;
+
+enum {
+    ADMIN_COMPONENT_MAX = 256,
+    ADMIN_COMPONENT_SECRET_MIN = 8,
+    ADMIN_COMPONENT_BACKLOG = 100
+};
 
 /* Whether the name is that of a component setting. */
 bool admin_component_is(const char *name);
@@ -19,3 +25,6 @@ void admin_component_set(struct rpc_call *call, const Admin__SetSettingRequest *
 /* Appends all component settings. The list must have room for ADMIN_COMPONENT_MAX more.
  * Returns 0, ERR_STORAGE or ERR_CORRUPT. */
 int admin_component_list(struct rpc_call *call, Admin__ListSettingsResponse *list);
+
+/* Warns of each component that has ADMIN_COMPONENT_BACKLOG unconfirmed stanzas or more. */
+void admin_component_check(struct check_report *report);

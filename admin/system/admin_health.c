@@ -93,11 +93,8 @@ struct admission admin_health_admission(const struct services_context *services)
     CLEANUP(cluster_nodes_release)
     struct cluster_nodes *nodes = cluster_nodes(services->cluster);
     struct placement placement = {.count = 0};
-    struct cluster_settings settings;
-    cluster_settings_get(&settings, view);
     if (!in.is_releasing)
         (void)placement_read(view, &placement);
-    in.may_refuse = settings.refuses_connections;
     in.placement = &placement;
     in.nodes = nodes;
     return admission_evaluate(&in);

@@ -4,12 +4,14 @@
 #include <string.h>
 
 #include "admin/system/admin_component.h"
+#include "admin/system/admin_retired.h"
 #include "base/net/cidr.h"
 #include "base/sys/log.h"
 #include "base/util/cleanup.h"
 #include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/config/setting_level.h"
+#include "cluster/services/core/check_report.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/core/services_propose.h"
 #include "cluster/services/ils/ils_store.h"
@@ -17,8 +19,10 @@
 #include "proto/auth/address.h"
 #include "proto/auth/turn_server.h"
 #include "proto/auth/verifier_record.h"
+#include "proto/config/setting_history.h"
 #include "proto/http/icap.h"
 #include "proto/http/url_place.h"
+#include "proto/rpc/object/object_value.h"
 #include "replication/raft/command.h"
 #include "replication/raft/level.h"
 #include "replication/read/read.h"
@@ -69,6 +73,8 @@ static Admin__Setting *setting_make(struct rpc_call *call, const struct settings
     }
     setting->value = setting_text(call, &text);
     char *why = setting_level_explain(view, key->name, setting->value, &call->arena);
+    if (!why && !setting->is_set)
+        why = setting_level_explain_default(view, key->name, &call->arena);
     setting->why_inactive = why ? why : setting->why_inactive;
     strbuf_clear(&text);
     setting_range(key, &text);
@@ -125,6 +131,10 @@ static void admin_setting_get(struct rpc_call *call, const Admin__GetSettingRequ
 {
     if (admin_component_is(request->name)) {
         admin_component_get(call, request->name);
+        return;
+    }
+    if (setting_history_retired(request->name)) {
+        admin_retired_get(call, request);
         return;
     }
     const struct settings_key *key = setting_find(call, request->name);
@@ -274,6 +284,19 @@ static bool setting_changes_ils_id(struct rpc_call *call, const struct settings_
     return network.own && strcmp(network.own->member->cluster_id, value) != 0;
 }
 
+/* The command level below which some nodes would follow the value and others would not. */
+static uint32_t setting_level_needed(const struct settings_key *key, const char *value)
+{
+    if (!value[0])
+        return 0;
+    if (span_has_prefix(span_text(key->name), SPAN(READ_ROOM_DEFAULTS)))
+        return LEVEL_ROOM_DEFAULTS;
+    const bool is_file_control =
+        strcmp(key->name, "upload.private") == 0 || strcmp(key->name, "upload.scanner") == 0;
+    return is_file_control && object_value_boolean(span_text(value)) != 0 ? LEVEL_FILE_CONTROLS
+                                                                          : 0;
+}
+
 /* Validates a value; fails the call if it is invalid. The empty value restores the default. */
 static bool setting_accepts(struct rpc_call *call, const struct settings_key *key,
                             const char *value)
@@ -290,13 +313,11 @@ static bool setting_accepts(struct rpc_call *call, const struct settings_key *ke
                       "%s is the mask of the secret; it was not changed", SETTING_MASK);
         return false;
     }
-    if (value[0] && span_has_prefix(span_text(key->name), SPAN(READ_ROOM_DEFAULTS)) &&
-        services_context_is_initialised(services_context_of(call)) &&
-        !read_node_has_level(replica_view(services_context_of(call)->replica),
-                             LEVEL_ROOM_DEFAULTS)) {
+    if (services_context_is_initialised(services_context_of(call)) &&
+        !read_node_has_level(services_context_view(call), setting_level_needed(key, value))) {
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,
-                      "upgrade the other nodes, then retry",
-                      "defaults for rooms need the new version on every node");
+                      "finish the upgrade on every node, then retry",
+                      "%s needs the new version on every node", key->name);
         return false;
     }
     if (!value[0] || (settings_check(&cluster_settings_table, span_text(key->name),
@@ -327,6 +348,10 @@ static void admin_setting_set(struct rpc_call *call, const Admin__SetSettingRequ
 {
     if (admin_component_is(request->name)) {
         admin_component_set(call, request);
+        return;
+    }
+    if (setting_history_retired(request->name)) {
+        admin_retired_set(call, request);
         return;
     }
     const struct settings_key *key = setting_find(call, request->name);
@@ -369,4 +394,8 @@ static const struct rpc_method admin_setting_methods[] = {
     ADMIN_METHOD(LogService_SetLevel, OPERATOR, admin_setting_log_level),
 };
 
-const struct services_module admin_setting_module = {SERVICES_METHODS(admin_setting_methods)};
+static const struct check_report_family admin_setting_checks[] = {
+    {"federation", admin_component_check, false}};
+
+const struct services_module admin_setting_module = {SERVICES_METHODS(admin_setting_methods),
+                                                     SERVICES_CHECKS(admin_setting_checks)};

@@ -7,31 +7,28 @@
 #include "cluster/services/config/setting_level.h"
 #include "cluster/services/core/check_report.h"
 #include "cluster/services/core/services_context.h"
-#include "proto/rpc/setup_values.h"
+#include "proto/config/setting_history.h"
+#include "proto/rpc/check_family.h"
 #include "replication/replica.h"
 
-static bool values_are_met(const struct setup_value *row,
-                           const struct cluster_settings *settings)
+static void values_note_weaker(struct check_report *report, const char *family,
+                               const struct cluster_settings *settings)
 {
-    CLEANUP(strbuf_done) struct strbuf value = {0};
+    const bool has_im = report->services->node->kind != NODE_CONFIG_TELEPHONY;
 
-    settings_get_text(settings_find(&cluster_settings_table, span_text(row->setting)), settings,
-                      &value);
-    return setup_values_is_met(row, value.size ? value.data : "");
-}
-
-/* Notes the weak settings whose finding begins with the prefix. */
-static void security_note_settings(struct check_report *report, struct span prefix,
-                                   const struct cluster_settings *settings)
-{
-    const struct setup_value *row = NULL;
-
-    for (size_t n = 0; (row = setup_values_secure(n)); n++) {
-        CLEANUP(strbuf_done) struct strbuf fix = {0};
-        if (!span_has_prefix(span_text(row->check), prefix) || values_are_met(row, settings))
+    for (size_t n = 0; setting_history_at(n); n++) {
+        const struct setting_history *row = setting_history_at(n);
+        CLEANUP(strbuf_done) struct strbuf value = {0}, fix = {0};
+        if (!setting_history_is_of(row, family) || (row->is_for_im && !has_im))
             continue;
-        strbuf_printf(&fix, "presencectl setting set %s %s", row->setting, row->value);
-        check_report_note(report, row->check, fix.data, row->risk);
+        settings_get_text(settings_find(&cluster_settings_table, span_text(row->name)),
+                          settings, &value);
+        /* The console's checklist takes the name and the value from this text. */
+        strbuf_printf(&fix, "presencectl setting set %s %s", row->name, row->present);
+        if (strcmp(family, CHECK_FAMILY_RECOMMENDED) == 0)
+            strbuf_add_text(&fix, "; setting recommend applies all");
+        if (setting_history_is_weaker(row, value.data))
+            check_report_note(report, row->finding, fix.data, row->risk);
     }
 }
 
@@ -46,7 +43,7 @@ static void security_check_passwords(struct check_report *report)
         check_report_add(report, "passwords.length", CHECK_REPORT_PASS, NULL,
                          "new passwords need %u characters, those of administrators %u",
                          settings.password_length_min, settings.password_admin_length_min);
-    security_note_settings(report, SPAN("passwords."), &settings);
+    values_note_weaker(report, "passwords", &settings);
 }
 
 static void security_check_rest(struct check_report *report)
@@ -57,14 +54,14 @@ static void security_check_rest(struct check_report *report)
     cluster_settings_get(&settings, replica_view(report->services->replica));
     settings.uds_requires_authentication |=
         settings.search_allowed != CLUSTER_SETTINGS_SEARCH_ALL;
-    security_note_settings(report, SPAN("security."), &settings);
+    values_note_weaker(report, "security", &settings);
     if (report->services->node->listeners.sip.is_enabled)
         check_report_note(report, "security.sip",
                           "set listeners.sip.enabled to false in the node file, and restart",
                           "SIP is accepted without TLS");
     if (report->count == count)
         check_report_add(report, "security.values", CHECK_REPORT_PASS, NULL,
-                         "no value is weaker than those of setup --secure");
+                         "no value is weaker than its default");
 }
 
 static void values_check_inactive(struct check_report *report)
@@ -83,21 +80,11 @@ static void values_check_inactive(struct check_report *report)
 
 static void values_check_recommended(struct check_report *report)
 {
-    const bool has_im = report->services->node->kind != NODE_CONFIG_TELEPHONY;
     const size_t count = report->count;
-    const struct setup_value *row = NULL;
     struct cluster_settings settings;
 
     cluster_settings_get(&settings, replica_view(report->services->replica));
-    for (size_t n = 0; (row = setup_values_recommended(n)); n++) {
-        CLEANUP(strbuf_done) struct strbuf fix = {0};
-        if (values_are_met(row, &settings) || (row->is_for_im && !has_im))
-            continue;
-        /* The console's checklist takes the name and the value from this text. */
-        strbuf_printf(&fix, "presencectl setting set %s %s; setting recommend applies all",
-                      row->setting, row->value);
-        check_report_note(report, row->check, fix.data, row->risk);
-    }
+    values_note_weaker(report, CHECK_FAMILY_RECOMMENDED, &settings);
     values_check_inactive(report);
     if (report->count == count)
         check_report_add(report, "recommended.values", CHECK_REPORT_PASS, NULL,
@@ -107,6 +94,6 @@ static void values_check_recommended(struct check_report *report)
 static const struct check_report_family values_checks[] = {
     {"passwords", security_check_passwords, false},
     {"security", security_check_rest, false},
-    {SETUP_VALUES_RECOMMENDED_FAMILY, values_check_recommended, false}};
+    {CHECK_FAMILY_RECOMMENDED, values_check_recommended, false}};
 
 const struct services_module check_values_module = {SERVICES_CHECKS(values_checks)};

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The checks of the values of `presencectl setup` (setup_values.h). `passwords` and `security`
- * note each weaker value, and `recommended` each different one. */
+/* The checks `passwords`, `security` and `recommended`. Each notes the values of its family
+ * that are weaker than the default (setting_history.h). */
 #pragma once
 
 #include "cluster/services/core/services_module.h"

@@ -431,9 +431,7 @@ static void admin_room_create(struct rpc_call *call, const Admin__CreateRoomRequ
         rpc_call_fail(call, rpc_status_of_err(rc), NULL, "the store cannot be read");
         return;
     }
-    struct cluster_settings settings;
-    cluster_settings_get(&settings, services_context_view(call));
-    if (request->n_teams > 0 && settings.has_team_members_only)
+    if (request->n_teams > 0)
         config.is_members_only = true;
     config.is_persistent = true;
     change.config = &config;

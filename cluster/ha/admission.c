@@ -42,9 +42,8 @@ struct admission admission_evaluate(const struct admission_input *in)
                           .is_provisional = in->is_drained || in->is_releasing};
     if (a.reason == ADMISSION_OPEN)
         return a;
-    a.is_refusing = in->may_refuse || in->is_witness || in->is_removed;
+    a.is_refusing = true;
     a.is_unfit = a.reason != ADMISSION_DRAINED;
-    a.is_unavailable = a.is_refusing || a.is_unfit;
     return a;
 }
 
@@ -60,9 +59,7 @@ const char *admission_text(const struct admission *admission)
     case ADMISSION_IMPAIRED:
         return "the node is impaired, and has released its clients";
     case ADMISSION_DRAINED:
-        return admission->is_refusing
-                   ? "the node is drained or failed over, and refuses clients"
-                   : "the node is drained or failed over, and redirects clients";
+        return "the node is drained or failed over, and refuses clients";
     }
     return "";
 }

@@ -2,13 +2,8 @@
 /* Decides whether this node takes clients. Readiness, the drain and every client listener
  * follow this decision.
  *
- *   reason     applies                         without failover.refuse_connections
- *   witness    always                          has no client listeners
- *   removed    always                          refuses
- *   impaired   while it releases its clients   redirects XMPP; 503 over HTTP and SIP
- *   drained    while another node serves       redirects an XMPP client once
- *
- * With that setting, the node refuses clients for each of these reasons.
+ * A witness and a removed node always refuse clients. An impaired node refuses them while it
+ * releases its clients, and a drained node while another node serves.
  *
  * To refuse is to close the ports of XMPP, WebSocket and BOSH, and to answer 503 over HTTP and
  * SIP. That sends a client to its next server (RFC 6120, 3.2.1; RFC 3263, 4.3). A node that
@@ -36,14 +31,12 @@ enum admission_reason {
 struct admission {
     enum admission_reason reason;
     bool is_refusing;
-    bool is_unavailable; /* the web services and SIP answer 503 */
     bool is_unfit;       /* it must not finish a login, nor keep a connection */
     bool is_provisional; /* it can change without a log entry */
 };
 
 struct admission_input {
     bool is_witness, is_removed, is_releasing, is_drained;
-    bool may_refuse; /* failover.refuse_connections */
     /* Only for a drained node: the states in the log, and the reports. nodes may be NULL. */
     const struct placement *placement;
     const struct cluster_nodes *nodes;

@@ -3,7 +3,7 @@
  * client addresses. Redirects are advisory: a client that ignores them is served where it
  * connects.
  *
- *   before login, on a drained or failed-over node:   redirect_choose()   see-other-host
+ *   a second server for a web service's client:       redirect_choose()
  *   before login, when the client names its user:     redirect_homes()    home, then backup
  *   failover target for when this node fails:         redirect_failover_target()   XEP-0198
  * location

@@ -42,7 +42,6 @@ struct cluster_limits {
     uint64_t copy_rate;                  /* of snapshots, bytes per second; 0: the default */
     uint64_t log_retention_ms;           /* how long the log is kept for an absent node */
     char leader_site[CLUSTER_SITE_SIZE]; /* preferred for the leader; "": none */
-    bool hands_over_vote;                /* in a pair, at a clean stop */
 };
 
 /* Where some member may listen for links. */

@@ -20,9 +20,9 @@ verbs, _COMMAND_ *--help* a command's options, and *--help-all* every command.
 *setup* _HOST_ --cert _FILE_ --key _FILE_ (--domain _DOMAIN_ --admin _USER_ | --join _HOST_)
 	As root on a new machine: install the certificate, write the node file, and start the
 	node. Then create a cluster and its first administrator, or join one; it asks for the
-	password or the join token. It can be repeated after a failure. With --secure, the node has
-	no SIP without TLS, and a new cluster gets a password policy and other safe settings.
-	With --recommended, a new cluster gets the values of *setting recommend*.
+	password or the join token. It can be repeated after a failure. With --secure=false, the node
+	accepts SIP without TLS. With --recommended=false, a new cluster has no automatic contacts or
+	temporary presence, and anonymous rooms. Without systemd, the node runs in the background.
 	With --public-url, the node opens its port, and a new cluster gets that URL.
 	Behind NAT, --listen gives the address to bind. With --running, the node has been started
 	by other means, as in a container: it needs no root, writes no file, and leaves a cluster
@@ -337,9 +337,9 @@ verbs, _COMMAND_ *--help* a command's options, and *--help-all* every command.
 	sets *calls.secret*.
 
 *setting recommend* [--secure] [--dry-run]
-	Apply the recommended values, with which colleagues see each other's presence and names, and
-	print each change. *check recommended* notes the differences, and changes no exit status.
-	With --secure, also apply the settings of *setup --secure*. Longer minimum lengths stay.
+	Reset the settings that *check recommended* notes to their defaults, with which colleagues
+	see each other's presence and names, and print each change. With --secure, also reset those
+	that *check passwords security* notes. Longer minimum lengths stay.
 
 *log set* _LEVEL_ | _MODULE_=_LEVEL_
 	Set this node's log level until it restarts.
@@ -356,7 +356,7 @@ verbs, _COMMAND_ *--help* a command's options, and *--help-all* every command.
 
 *check* [_FAMILY_...] [--local | --only _NODE_] [--strict]
 	Run diagnostic checks on every node, and print each finding with its fix. Notes about values
-	weaker than those of *setup --secure* affect the exit status only with --strict. *check --help*
+	weaker than the defaults affect the exit status only with --strict. *check --help*
 	lists the families.
 
 *log list* [_TEXT_] [--level _LEVEL_] [--only _NODE_] [--limit _COUNT_]

@@ -222,31 +222,50 @@ static void guess_forgive(struct auth_penalty *g, struct span key, uint64_t now_
 
 /* A referral counts as a success of its own pair. The key of the address's count ends after the
  * NUL, and its `next_ms` is the end of the period. */
-bool auth_penalty_may_refer(struct auth_penalty *g, struct span account,
-                            const struct sockaddr_storage *peer, unsigned most, uint64_t now_ms)
+/* How many unknown names an address has tried is kept under a key that no account has. Each of
+ * the names is kept under that key too, so that it counts once. */
+static void guess_unknown_key(struct auth_penalty *g, const struct sockaddr_storage *peer,
+                              struct strbuf *key, bool *ret_is_exempt)
+{
+    guess_keys(g, span_of("", 1), peer, key, ret_is_exempt);
+}
+
+void auth_penalty_count_unknown(struct auth_penalty *g, struct span name,
+                                const struct sockaddr_storage *peer, unsigned most,
+                                uint64_t now_ms)
 {
     CLEANUP(strbuf_done) struct strbuf key = {0};
-    bool is_allowed = false;
+    bool is_exempt = false;
     rwlock_write(&g->lock);
-    guess_keys(g, span_of("", 1), peer, &key, &is_allowed);
-    strbuf_add(&key, account);
-    const struct guess_entry *pair = guess_find(g, strbuf_span(&key), now_ms);
-    is_allowed = is_allowed || (pair && pair->succeeded_ms);
-    if (!is_allowed) {
+    guess_unknown_key(g, peer, &key, &is_exempt);
+    const size_t address_key_size = key.size;
+    strbuf_add(&key, name);
+    if (!is_exempt && !guess_find(g, strbuf_span(&key), now_ms)) {
         struct guess_entry *count =
-            guess_touch(g, span_first(strbuf_span(&key), ADDRESS_SIZE + 1), now_ms);
+            guess_touch(g, span_first(strbuf_span(&key), address_key_size), now_ms);
         if (count->next_ms <= now_ms) {
             count->next_ms = now_ms + AUTH_PENALTY_FORGET_MS;
             count->failures = 0;
         }
-        is_allowed = count->failures < most;
-        if (is_allowed) {
+        if (count->failures < most) {
             count->failures++;
-            guess_touch(g, strbuf_span(&key), now_ms)->succeeded_ms = MAX(now_ms, 1);
+            (void)guess_touch(g, strbuf_span(&key), now_ms);
         }
     }
     rwlock_leave(&g->lock);
-    return is_allowed;
+}
+
+bool auth_penalty_may_refer(struct auth_penalty *g, const struct sockaddr_storage *peer,
+                            unsigned most, uint64_t now_ms)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+    bool is_exempt = false;
+    rwlock_write(&g->lock);
+    guess_unknown_key(g, peer, &key, &is_exempt);
+    const struct guess_entry *count = guess_find(g, strbuf_span(&key), now_ms);
+    const bool is_guessing = count && count->next_ms > now_ms && count->failures >= most;
+    rwlock_leave(&g->lock);
+    return is_exempt || !is_guessing;
 }
 
 void auth_penalty_succeeded(struct auth_penalty *g, struct span account,

@@ -55,12 +55,14 @@ void auth_penalty_failed(struct auth_penalty *g, struct span account,
 void auth_penalty_succeeded(struct auth_penalty *g, struct span account,
                             const struct sockaddr_storage *peer, uint64_t now_ms);
 
-/* Whether peer may learn the home cluster of an account. An address learns at most `most` new
- * ones in AUTH_PENALTY_FORGET_MS, and may ask again for those. Trusted networks have no limit.
- */
-bool auth_penalty_may_refer(struct auth_penalty *g, struct span account,
-                            const struct sockaddr_storage *peer, unsigned most,
-                            uint64_t now_ms);
+/* An address that has tried `most` different unknown names in AUTH_PENALTY_FORGET_MS learns no
+ * home cluster for the rest of that time. Real users do not count, so any number of them can
+ * share an address. Trusted networks have no limit. */
+void auth_penalty_count_unknown(struct auth_penalty *g, struct span name,
+                                const struct sockaddr_storage *peer, unsigned most,
+                                uint64_t now_ms);
+bool auth_penalty_may_refer(struct auth_penalty *g, const struct sockaddr_storage *peer,
+                            unsigned most, uint64_t now_ms);
 
 /* After a login by device password: the account is known at this address, but its failures
  * there still count. Otherwise the holder could guess the user's password without limit. */

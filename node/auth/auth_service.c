@@ -171,11 +171,15 @@ bool auth_service_refer_home(struct auth_check *check, struct span name)
         (method != AUTH_PASSWORD || account->uses_ldap || account->verifier_kinds);
 
     if (method == AUTH_APPLICATION || method == AUTH_CLIENT || check->request.is_console_code ||
-        (check->has_account && (account->is_im_enabled || is_usable)) ||
-        directory_home_find(view, name, &check->arena, &check->home) != DIRECTORY_HOME_PEER)
+        (check->has_account && (account->is_im_enabled || is_usable)))
         return false;
-    if (!credentials_may_refer(check->service->shared->penalty, view, check->home.address,
-                               &check->peer, loop_now_ms(check->service->loop))) {
+    struct auth_penalty *throttle = check->service->shared->penalty;
+    const uint64_t now_ms = loop_now_ms(check->service->loop);
+    if (directory_home_find(view, name, &check->arena, &check->home) != DIRECTORY_HOME_PEER) {
+        credentials_count_unknown(throttle, view, name, &check->peer, now_ms);
+        return false;
+    }
+    if (!credentials_may_refer(throttle, view, &check->peer, now_ms)) {
         check->home = (struct directory_home){0};
         return false;
     }

@@ -95,15 +95,28 @@ void credentials_free(struct credentials *c)
 }
 
 bool credentials_may_refer(struct auth_penalty *throttle, const struct statedb_view *view,
-                           const char *address, const struct sockaddr_storage *peer,
-                           uint64_t now_ms)
+                           const struct sockaddr_storage *peer, uint64_t now_ms)
 {
     struct cluster_settings settings;
 
     cluster_settings_get(&settings, view);
     return settings.auth_home_lookups_max == 0 ||
-           auth_penalty_may_refer(throttle, span_text(address), peer,
-                                  settings.auth_home_lookups_max, now_ms);
+           auth_penalty_may_refer(throttle, peer, settings.auth_home_lookups_max, now_ms);
+}
+
+void credentials_count_unknown(struct auth_penalty *throttle, const struct statedb_view *view,
+                               struct span name, const struct sockaddr_storage *peer,
+                               uint64_t now_ms)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    struct cluster_settings settings;
+    struct directory_home home;
+
+    cluster_settings_get(&settings, view);
+    if (settings.auth_home_lookups_max > 0 && name.size > 0 &&
+        directory_home_find(view, name, &arena, &home) == DIRECTORY_HOME_NOBODY)
+        auth_penalty_count_unknown(throttle, name, peer, settings.auth_home_lookups_max,
+                                   now_ms);
 }
 
 struct ldap_auth *credentials_ldap(struct credentials *c)

@@ -42,8 +42,12 @@ struct auth_penalty *credentials_throttle(struct credentials *c);
 /* Whether a client that has not logged in may learn the home cluster of a peer's user
  * (auth.home_lookups_max). If not, answer as for an unknown user. */
 bool credentials_may_refer(struct auth_penalty *throttle, const struct statedb_view *view,
-                           const char *address, const struct sockaddr_storage *peer,
-                           uint64_t now_ms);
+                           const struct sockaddr_storage *peer, uint64_t now_ms);
+
+/* Call it with each other name that could have been referred. It counts if nobody has it. */
+void credentials_count_unknown(struct auth_penalty *throttle, const struct statedb_view *view,
+                               struct span name, const struct sockaddr_storage *peer,
+                               uint64_t now_ms);
 
 struct ldap_auth *credentials_ldap(struct credentials *c);
 

@@ -79,7 +79,7 @@ struct calendar_context {
     struct hashmap users; /* IM address to struct calendar_user */
     size_t unassigned_count, publishing_count;
     uint64_t server_version, user_version, next_scan_ms;
-    bool has_nodes_changed, shows_away;
+    bool has_nodes_changed;
     struct metric *gauges[CALENDAR_STATES];
     struct metric *requests[FREEBUSY_FAILED + 1]; /* by the poll's state afterwards */
     struct metric *polls_read, *polls_failed;

@@ -153,15 +153,11 @@ void calendar_directory_sync(struct calendar_context *context, bool is_urgent)
         return;
     const uint64_t server_version = object_store_version(view, &kinds_calendar_server);
     const uint64_t user_version = object_store_version(view, &kinds_directory_user);
-    struct cluster_settings settings;
-    cluster_settings_get(&settings, view);
     if (server_version == context->server_version &&
-        settings.shows_out_of_office == context->shows_away &&
         (!context->sources ||
          (user_version == context->user_version && !context->has_nodes_changed)))
         return;
     context->has_nodes_changed = false;
-    context->shows_away = settings.shows_out_of_office;
     const int rc = calendar_load(context, view);
     context->server_version = rc < 0 ? 0 : server_version;
     context->user_version = user_version;

@@ -146,8 +146,8 @@ struct calendar_user_status calendar_user_status(const struct calendar_user *use
     status.stale_s = m->read_s + server->stale_seconds;
     status.state = status.stale_s <= now_s ? CALENDAR_STALE : CALENDAR_FREE;
     calendar_user_apply_periods(&status, CALENDAR_MEETING, m->busy, m->n_busy, now_s);
-    if (user->context->shows_away) /* an absent user attends no meeting */
-        calendar_user_apply_periods(&status, CALENDAR_AWAY, m->away, m->n_away, now_s);
+    /* An absent user attends no meeting. */
+    calendar_user_apply_periods(&status, CALENDAR_AWAY, m->away, m->n_away, now_s);
     return status;
 }
 

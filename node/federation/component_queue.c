@@ -64,8 +64,6 @@ static void component_queue_trim(struct component_queue *q)
     Store__GateProgress inbox = STORE__GATE_PROGRESS__INIT, *inboxes[] = {&inbox};
     Store__Progress progress = STORE__PROGRESS__INIT;
 
-    if (!im_worker_settings(q->worker)->pings_components)
-        q->confirmed = q->written;
     if (q->is_trimming || q->worker->is_closing)
         return;
     q->trimming = q->trimmed;

@@ -27,7 +27,7 @@ void component_queue_close(struct component_queue *q);
 void component_queue_flush(struct component_queue *q);
 
 /* Takes the ID of the component's result or error. Returns whether it answers the ping by which
- * the queue learns what the component has read (xmpp.component_ping). */
+ * the queue learns what the component has read. */
 bool component_queue_answered(struct component_queue *q, struct span id);
 
 /* Call regularly on one worker. The leader removes the occupants of components that have been

@@ -11,10 +11,8 @@
 #define CHOICE(content)       "<xs:choice>" content "</xs:choice>"
 #define ATTRIBUTE(name, type) "<xs:attribute name='" name "' type='" type "'/>"
 #define VALUE(text)           "<xs:enumeration value='" text "'/>"
-#define PRESENCE_LISTS                                                                         \
-    SEQUENCE(ONE("presenceType", "p:PresenceType")                                             \
-                 MAYBE("basicPresenceList", "p:BasicPresenceList")                             \
-                     MAYBE("richPresenceList", "p:RichPresence"))
+#define STATUS                SEQUENCE(ONE("status", "xs:string"))
+#define PRESENCE              SEQUENCE(ONE("presenceResponse", "p:PresenceLists"))
 
 /* clang-format off */
 /* The content of each operation's request and response. */
@@ -22,38 +20,24 @@ static const char *const pws_wsdl_messages[PWS_OPERATIONS][2] = {
     [PWS_LOGIN] = {SEQUENCE(ONE("username", "xs:string") MAYBE("password", "xs:string")
                             MAYBE("app-session-id", "xs:string"))
                    ATTRIBUTE("client-type", "xs:string") ATTRIBUTE("force", "xs:boolean"),
-                   SEQUENCE(ONE("success", "p:Session"))},
-    [PWS_LOGOUT] = {"", ""},
+                   CHOICE(ONE("success", "p:Success") ONE("redirect", "p:Redirect"))},
+    [PWS_LOGOUT] = {"", STATUS},
     [PWS_SET_PRESENCE] = {SEQUENCE(MAYBE("presenceType", "p:PresenceType")
                                    ONE("presenceInfo", "p:SingleUserPresence")
-                                   MAYBE("expiration", "xs:int")), ""},
+                                   MAYBE("expiration", "xs:int")), STATUS},
     [PWS_POLL] = {SEQUENCE(ONE("contactsList", "p:ContactsList")
-                           ONE("presenceType", "p:PresenceType")), PRESENCE_LISTS},
+                           ONE("presenceType", "p:PresenceType")), PRESENCE},
     [PWS_FETCH] = {SEQUENCE(ONE("subscriptionID", "xs:int")
-                            ONE("presenceType", "p:PresenceType")), PRESENCE_LISTS},
+                            ONE("presenceType", "p:PresenceType")), PRESENCE},
     [PWS_REGISTER] = {SEQUENCE(MAYBE("url", "xs:string") MAYBE("expiration", "xs:int")
                                MAYBE("endPointID", "xs:int")),
                       SEQUENCE(ONE("endPointID", "xs:int"))},
-    [PWS_UNREGISTER] = {SEQUENCE(ONE("endPointID", "xs:int")), ""},
+    [PWS_UNREGISTER] = {SEQUENCE(ONE("endPointID", "xs:int")), STATUS},
     [PWS_SUBSCRIBE] = {SEQUENCE(MAYBE("contactsList", "p:ContactsList")
                                 MAYBE("subscriptionType", "p:EventType")
                                 MAYBE("expiration", "xs:int") MAYBE("endPointID", "xs:int")
                                 MAYBE("subscriptionID", "xs:int")),
                        SEQUENCE(ONE("subscriptionID", "xs:int"))},
-    [PWS_UNSUBSCRIBE] = {SEQUENCE(MAYBE("contactsList", "p:ContactsList")
-                                  ONE("subscriptionID", "xs:int")
-                                  MAYBE("unsubscribeAll", "xs:boolean")), ""},
-};
-
-/* Where Cisco's layout differs. */
-#define STATUS SEQUENCE(ONE("status", "xs:string"))
-static const char *const pws_wsdl_cisco_messages[PWS_OPERATIONS][2] = {
-    [PWS_LOGIN] = {NULL, CHOICE(ONE("success", "p:Success") ONE("redirect", "p:Redirect"))},
-    [PWS_LOGOUT] = {NULL, STATUS},
-    [PWS_SET_PRESENCE] = {NULL, STATUS},
-    [PWS_POLL] = {NULL, SEQUENCE(ONE("presenceResponse", "p:PresenceLists"))},
-    [PWS_FETCH] = {NULL, SEQUENCE(ONE("presenceResponse", "p:PresenceLists"))},
-    [PWS_UNREGISTER] = {NULL, STATUS},
     [PWS_UNSUBSCRIBE] = {SEQUENCE(ONE("unsubscribeRequest", "p:Unsubscription")), STATUS},
 };
 
@@ -62,11 +46,12 @@ static const char *const pws_wsdl_types[][2] = {
                 ATTRIBUTE("backupServer", "xs:string")},
     {"Redirect", ATTRIBUTE("primaryServer", "xs:string")
                  ATTRIBUTE("backupServer", "xs:string")},
-    {"PresenceLists", PRESENCE_LISTS},
+    {"PresenceLists", SEQUENCE(ONE("presenceType", "p:PresenceType")
+                               MAYBE("basicPresenceList", "p:BasicPresenceList")
+                               MAYBE("richPresenceList", "p:RichPresence"))},
     {"Unsubscription", SEQUENCE(ONE("subscriptionID", "xs:int")
                                 CHOICE(ONE("contactsList", "p:ContactsList")
                                        ONE("unsubscribeAll", "xs:boolean")))},
-    {"Session", SEQUENCE(ONE("session-key", "xs:string") MAYBE("backupServer", "xs:string"))},
     {"Contact", ATTRIBUTE("contactURI", "xs:string")},
     {"ContactsList", SEQUENCE(MANY("contact", "p:Contact"))},
     {"ContactPresence", ATTRIBUTE("contactURI", "xs:string")
@@ -92,22 +77,18 @@ static const char *const pws_wsdl_enumerations[][2] = {
 static const char *const pws_wsdl_suffixes[] = {"", "Response"};
 static const char *const pws_wsdl_bindings[] = {"soap11", "soap12"};
 
-static void pws_wsdl_write_types(struct strbuf *out, bool is_cisco)
+static void pws_wsdl_write_types(struct strbuf *out)
 {
-    strbuf_add_text(out,
-                    "<types><xs:schema targetNamespace='" PWS_NS_SESSION "'>"
-                    "<xs:element name='session-key' type='xs:string'/></xs:schema>\n"
-                    "<xs:schema targetNamespace='" PWS_NS "' elementFormDefault='qualified'>\n"
-                    "<xs:element name='session-key' type='xs:string'/>\n"
-                    "<xs:element name='description' type='p:Error'/>\n");
+    strbuf_add_text(out, "<types><xs:schema targetNamespace='" PWS_NS
+                         "' elementFormDefault='qualified'>\n"
+                         "<xs:element name='session-key' type='xs:string'/>\n"
+                         "<xs:element name='description' type='p:Error'/>\n");
     for (enum pws_operation op = 0; op < PWS_OPERATIONS; op++)
         for (size_t i = 0; i < 2; i++)
             strbuf_printf(
                 out,
                 "<xs:element name='%s%s'><xs:complexType>%s</xs:complexType></xs:element>\n",
-                pws_request_name(op), pws_wsdl_suffixes[i],
-                is_cisco && pws_wsdl_cisco_messages[op][i] ? pws_wsdl_cisco_messages[op][i]
-                                                           : pws_wsdl_messages[op][i]);
+                pws_request_name(op), pws_wsdl_suffixes[i], pws_wsdl_messages[op][i]);
     for (size_t i = 0; i < COUNT_OF(pws_wsdl_types); i++)
         strbuf_printf(out, "<xs:complexType name='%s'>%s</xs:complexType>\n",
                       pws_wsdl_types[i][0], pws_wsdl_types[i][1]);
@@ -119,13 +100,12 @@ static void pws_wsdl_write_types(struct strbuf *out, bool is_cisco)
     strbuf_add_text(out, "</xs:schema></types>\n");
 }
 
-static void pws_wsdl_write_interface(struct strbuf *out, bool is_cisco)
+static void pws_wsdl_write_interface(struct strbuf *out)
 {
-    strbuf_printf(
+    strbuf_add_text(
         out,
-        "<message name='key'><part name='session-key' element='%s:session-key'/></message>\n"
-        "<message name='error'><part name='error' element='p:description'/></message>\n",
-        is_cisco ? "p" : "t");
+        "<message name='key'><part name='session-key' element='p:session-key'/></message>\n"
+        "<message name='error'><part name='error' element='p:description'/></message>\n");
     for (enum pws_operation op = 0; op < PWS_OPERATIONS; op++)
         for (size_t i = 0; i < 2; i++)
             strbuf_printf(
@@ -165,16 +145,16 @@ static void pws_wsdl_write_binding(struct strbuf *out, const char *soap)
     strbuf_add_text(out, "</binding>\n");
 }
 
-void pws_wsdl_write(struct strbuf *out, const char *address, bool is_cisco)
+void pws_wsdl_write(struct strbuf *out, const char *address)
 {
     strbuf_add_text(out, "<?xml version='1.0' encoding='UTF-8'?>\n"
                          "<definitions xmlns='http://schemas.xmlsoap.org/wsdl/'"
                          " xmlns:soap11='http://schemas.xmlsoap.org/wsdl/soap/'"
                          " xmlns:soap12='http://schemas.xmlsoap.org/wsdl/soap12/'"
-                         " xmlns:xs='http://www.w3.org/2001/XMLSchema' xmlns:t='" PWS_NS_SESSION
-                         "' xmlns:p='" PWS_NS "' targetNamespace='" PWS_NS "'>\n");
-    pws_wsdl_write_types(out, is_cisco);
-    pws_wsdl_write_interface(out, is_cisco);
+                         " xmlns:xs='http://www.w3.org/2001/XMLSchema'"
+                         " xmlns:p='" PWS_NS "' targetNamespace='" PWS_NS "'>\n");
+    pws_wsdl_write_types(out);
+    pws_wsdl_write_interface(out);
     for (size_t i = 0; i < 2; i++)
         pws_wsdl_write_binding(out, pws_wsdl_bindings[i]);
     strbuf_add_text(out, "<service name='PresenceSoapService'>\n");

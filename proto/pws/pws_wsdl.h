@@ -4,6 +4,5 @@
 
 #include "base/util/strbuf.h"
 
-/* address: the service's URL; it must need no escaping. is_cisco: the messages have the
- * layout of Cisco's service. */
-void pws_wsdl_write(struct strbuf *out, const char *address, bool is_cisco);
+/* address: the service's URL; it must need no escaping. */
+void pws_wsdl_write(struct strbuf *out, const char *address);

@@ -7,8 +7,9 @@
 #include "base/util/macros.h"
 
 /* Their notes may describe a deliberate choice, so `check --strict` accepts them. */
-#define CHECK_FAMILY_ROOMS      "rooms"
-#define CHECK_FAMILY_DEPLOYMENT "deployment"
+#define CHECK_FAMILY_ROOMS       "rooms"
+#define CHECK_FAMILY_DEPLOYMENT  "deployment"
+#define CHECK_FAMILY_RECOMMENDED "recommended"
 
 enum {
     CHECK_FAMILY_LOCAL_S = 60,   /* reads only the node's own memory and files */
@@ -46,15 +47,15 @@ static inline const struct check_family *check_family_at(size_t n)
          CHECK_FAMILY_LOCAL_S},
         {"feed", "Feeds of the compliance record to PostgreSQL", true, CHECK_FAMILY_LOCAL_S},
         {"users", "Names that two users share, also across peers", true, CHECK_FAMILY_SCAN_S},
-        {CHECK_FAMILY_ROOMS, "Persistent rooms without an archive", true, CHECK_FAMILY_SCAN_S},
+        {CHECK_FAMILY_ROOMS, "Rooms without an archive; open rooms of teams", true,
+         CHECK_FAMILY_SCAN_S},
         {"files", "The virus scanner; peers that lack the rules for files", false,
          CHECK_FAMILY_REMOTE_S},
         {"walls", "Peers that cannot enforce walls; users on both sides", true,
          CHECK_FAMILY_SCAN_S},
         {"passwords", "The password policy", true, CHECK_FAMILY_REMOTE_S},
-        {"security", "Values that are weaker than those of setup --secure", false,
-         CHECK_FAMILY_REMOTE_S},
-        {"recommended", "Values that differ from those of setup --recommended", true,
+        {"security", "Values that are weaker than the defaults", false, CHECK_FAMILY_REMOTE_S},
+        {CHECK_FAMILY_RECOMMENDED, "Former defaults that an upgrade has kept", true,
          CHECK_FAMILY_REMOTE_S},
         {CHECK_FAMILY_DEPLOYMENT, "LDAP templates, the web client and phone presence", true,
          CHECK_FAMILY_SCAN_S},
@@ -67,7 +68,8 @@ static inline const struct check_family *check_family_at(size_t n)
         {"calendar", "Calendar servers", true, CHECK_FAMILY_REMOTE_S},
         {"peers", "Peer clusters", true, CHECK_FAMILY_LOCAL_S},
         {"ils", "The Intercluster Lookup Service", true, CHECK_FAMILY_REMOTE_S},
-        {"federation", "Streams with other XMPP servers", false, CHECK_FAMILY_REMOTE_S},
+        {"federation", "Streams with other XMPP servers; components", false,
+         CHECK_FAMILY_REMOTE_S},
         {"push", "Push notifications", true, CHECK_FAMILY_LOCAL_S},
         {"pws", "The Presence Web Service", false, CHECK_FAMILY_REMOTE_S},
         {"edge", "Remote access", true, CHECK_FAMILY_REMOTE_S},

@@ -5,6 +5,7 @@
 #include "base/util/err.h"
 #include "replication/apply/apply.h"
 #include "replication/apply/apply_authority.h"
+#include "replication/apply/apply_defaults.h"
 #include "replication/apply/apply_grace.h"
 #include "replication/apply/apply_group.h"
 #include "replication/apply/apply_node.h"
@@ -398,6 +399,7 @@ static void applier_dispatch_node(struct apply *a, const Store__Command *c)
         apply_holds_count(a);
     if (!had_lists && apply_has_level(a, LEVEL_CONVERSATIONS))
         apply_conversation_begin(a);
+    apply_defaults_switch(a);
 }
 
 /* Also handles unknown commands. The exhaustive switch in applier_origin() makes the compiler
@@ -615,6 +617,7 @@ int applier_apply(struct statedb_batch *batch, uint64_t index,
         apply_counters_write(&a);
         apply_trim(&a);
         apply_prefs_index_step(&a);
+        apply_file_scan_step(&a);
     }
     strbuf_done(&a.key);
     strbuf_done(&a.value);

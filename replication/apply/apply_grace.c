@@ -11,10 +11,7 @@
 #include "replication/read/read_account.h"
 #include "replication/read/read_time.h"
 
-enum {
-    GRACE_FILE_DAYS = 30, /* the default of upload.keep_days */
-    GRACE_HINTS_MAX = 16,
-};
+enum { GRACE_HINTS_MAX = 16 };
 
 static Store__GraceRow *grace_row_get(struct apply *a)
 {
@@ -156,8 +153,6 @@ static void grace_advance(struct apply *a, Store__GraceRow *row, bool is_exact)
     const struct span scopes[] = {READ_EXPIRY_ARCHIVES, READ_EXPIRY_RECORD, READ_EXPIRY_FILES};
 
     row->time_us = apply_time_earliest_us(a);
-    row->archive_days = row->record_days = 0;
-    row->file_days = GRACE_FILE_DAYS;
     (void)apply_checked(a, read_grace_days(a->view, "archive.days", &row->archive_days));
     (void)apply_checked(a, read_grace_days(a->view, "compliance.days", &row->record_days));
     (void)apply_checked(a, read_grace_days(a->view, "upload.keep_days", &row->file_days));

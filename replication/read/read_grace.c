@@ -5,8 +5,8 @@
 #include "base/util/decimal.h"
 #include "base/util/utc_time.h"
 #include "replication/raft/level.h"
-#include "replication/read/read.h"
 #include "replication/read/read_core.h"
+#include "replication/read/read_defaults.h"
 #include "replication/read/read_node.h"
 #include "replication/read/read_time.h"
 
@@ -18,13 +18,13 @@ int read_grace_row(const struct statedb_view *view, Store__GraceRow **ret_row)
     return READ_ROW(view, KEYSPACE_CLUSTER, &key, store__grace_row, ret_row);
 }
 
-int read_grace_days(const struct statedb_view *view, const char *setting, uint32_t *days)
+int read_grace_days(const struct statedb_view *view, const char *setting, uint32_t *ret_days)
 {
-    READ_OWNED Store__SettingRow *row = NULL;
+    CLEANUP(strbuf_done) struct strbuf value = {0};
 
-    const int rc = read_setting(view, setting, &row);
-    if (rc == 1 && decimal_u32(span_text(row->value), days) < 0)
-        *days = 0;
+    const int rc = read_defaults_value(view, setting, &value);
+    if (decimal_u32(strbuf_span(&value), ret_days) < 0)
+        *ret_days = 0;
     return rc;
 }
 

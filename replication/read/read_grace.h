@@ -40,8 +40,8 @@ static inline bool read_grace_is_over(struct read_grace grace, uint64_t since_us
     return read_grace_left_us(grace, since_us) == 0;
 }
 
-/* Ownership and errors of the next two as in read.h. */
+/* Ownership and errors as in read.h. */
 int read_grace_row(const struct statedb_view *view, Store__GraceRow **ret_row);
 
-/* A setting that is a number of days. Leaves *days as it is if the setting has its default. */
-int read_grace_days(const struct statedb_view *view, const char *setting, uint32_t *days);
+/* A setting that is a number of days. Returns 0 or an error. */
+int read_grace_days(const struct statedb_view *view, const char *setting, uint32_t *ret_days);

@@ -11,6 +11,7 @@
 #include "replication/read/read.h"
 #include "replication/read/read_compliance.h"
 #include "replication/read/read_core.h"
+#include "replication/read/read_defaults.h"
 #include "replication/read/read_node.h"
 #include "replication/read/read_team.h"
 #include "replication/read/routing.h"
@@ -148,7 +149,11 @@ int read_room_defaults(const struct statedb_view *view, struct arena *arena,
 {
     store__room_config__init(ret_config);
     ret_config->large_above = READ_ROOM_LARGE_ABOVE;
-    int rc = 0;
+    int rc = read_defaults_are_present(view);
+    if (rc < 0)
+        return rc;
+    ret_config->is_open = rc == 1; /* rooms.default_non_anonymous */
+    rc = 0;
     READ_EACH (read_settings, it, view, &rc)
         read_room_take_default(arena, ret_config, it.name, it.row);
     uint32_t level = 0;

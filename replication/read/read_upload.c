@@ -7,6 +7,7 @@
 #include "replication/read/read_address.h"
 #include "replication/read/read_archive.h"
 #include "replication/read/read_core.h"
+#include "replication/read/read_defaults.h"
 #include "replication/read/read_identity.h"
 #include "replication/read/read_peer.h"
 #include "replication/state/statedb.h"
@@ -22,6 +23,17 @@ int read_upload(const struct statedb_view *view, struct span id, Store__UploadRo
 bool read_upload_is_own(const Store__UploadRow *row)
 {
     return row && row->account[0] && strcmp(row->account, READ_UPLOAD_PEER) != 0;
+}
+
+bool read_upload_is_unarchived(const Store__UploadRow *row)
+{
+    return read_upload_is_own(row) && row->size > 0 && !row->is_archived && !row->peer_room[0];
+}
+
+uint32_t read_upload_days(const Store__UploadRow *row, uint32_t keep_days,
+                          uint32_t archive_days)
+{
+    return keep_days == 0 && read_upload_is_unarchived(row) ? archive_days : keep_days;
 }
 
 char *read_upload_uploader(const struct statedb_view *view, const Store__UploadRow *row,
@@ -43,10 +55,10 @@ char *read_upload_uploader(const struct statedb_view *view, const Store__UploadR
 
 bool read_upload_follows(const struct statedb_view *view)
 {
-    READ_OWNED Store__SettingRow *row = NULL;
+    CLEANUP(strbuf_done) struct strbuf value = {0};
 
-    return read_setting(view, READ_UPLOAD_FOLLOW_SETTING, &row) == 1 &&
-           strcmp(row->value, "true") == 0;
+    return read_defaults_value(view, "upload.follow_message", &value) == 0 &&
+           span_is(strbuf_span(&value), "true");
 }
 
 /* Whether a user or a room shows the message. The archive of a user who has moved is at a peer,

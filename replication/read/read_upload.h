@@ -16,8 +16,7 @@
 
 struct statedb_view;
 
-#define READ_UPLOAD_FOLLOW_SETTING "upload.follow_message"
-#define READ_UPLOAD_PEER           "peer" /* stands for the account of a peer's erased file */
+#define READ_UPLOAD_PEER "peer" /* stands for the account of a peer's erased file */
 
 /* In each state but the first, the slot takes no file. */
 enum read_upload_state {
@@ -43,6 +42,14 @@ int read_upload(const struct statedb_view *view, struct span id, Store__UploadRo
 /* Whether the row is that of a slot of this cluster. It may be NULL. */
 bool read_upload_is_own(const Store__UploadRow *row);
 
+/* Whether the file is known to belong to no archived message, so that no message's erasure
+ * takes it along. row may be NULL. */
+bool read_upload_is_unarchived(const Store__UploadRow *row);
+
+/* The age in days at which the file expires, by upload.keep_days and archive.days; 0: never. */
+uint32_t read_upload_days(const Store__UploadRow *row, uint32_t keep_days,
+                          uint32_t archive_days);
+
 /* The uploader's address now, in the arena; "" if that is not known. row may be NULL. */
 char *read_upload_uploader(const struct statedb_view *view, const Store__UploadRow *row,
                            struct arena *arena);
@@ -55,7 +62,7 @@ static inline bool read_upload_is_due(const Store__UploadRemoval *removal,
            read_grace_is_over(grace, removal->since_us);
 }
 
-/* Whether files go with their messages. */
+/* Whether files go with their messages: always, once the cluster has the present defaults. */
 bool read_upload_follows(const struct statedb_view *view);
 
 /* The log index at which a file, or a user with uploads, was last erased; 0: never. */

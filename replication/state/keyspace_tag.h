@@ -34,6 +34,7 @@
     X(KEYSPACE_CLUSTER_BULK_NAMES, 'N')                                                        \
     X(KEYSPACE_CLUSTER_TOKEN_SCAN, 'x')                                                        \
     X(KEYSPACE_CLUSTER_PREFS_SCAN, 'y')                                                        \
+    X(KEYSPACE_CLUSTER_FILE_SCAN, 'F')                                                         \
     X(KEYSPACE_CLUSTER_COMPLIANCE, 'C')                                                        \
     X(KEYSPACE_CLUSTER_GRACE, 'G')                                                             \
     X(KEYSPACE_CLUSTER_EXPIRY, 'E')                                                            \

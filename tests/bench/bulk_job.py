@@ -26,7 +26,7 @@ def job_rates(build: Path, users: int) -> list[float]:
     """Rows per second, for each of VERBS."""
     os.environ["PRESENCED_BUILD"] = str(build)
     with contextlib.closing(Cluster(0)) as pair:
-        node = pair.fresh(has_old_defaults=True).start()
+        node = pair.fresh().start()
         pair.add()
         node.ctl("cluster", "wait")
         rates = []

@@ -16,7 +16,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 from cases import case, expect, wait_for
 from provisioning import Telephony, add_app_user, web_session
-from server import ADMIN_PORT, Cluster
+from server import ADMIN_PORT, PASSWORD, Cluster
 
 USERS = int(os.environ.get("PRESENCED_BENCH_USERS", "75000"))
 TARGET_S = 60
@@ -52,7 +52,7 @@ def republish_after_a_restart():
         add_app_user(remote, "axl", "axl")
         options = ("--address", remote.address, "--ca-certificate", central.pki / "ca.pem")
         login = ("--axl-user", "axl", "--axl-password-stdin", "--phone-presence")
-        central.ctl("telephony", "add", "t1", *options, *login, stdin="secret-axl")
+        central.ctl("telephony", "add", "t1", *options, *login, stdin=PASSWORD.format("axl"))
         wait_published(remote)
         remote.stop()
         begun = time.monotonic()

@@ -7,6 +7,10 @@ import subprocess
 import tempfile
 import time
 
+from server import Server
+
+Server.has_plain_sip = True
+
 SOURCE = "127.0.0.9"
 PIDF = """<?xml version="1.0" encoding="UTF-8"?>
 <presence xmlns="urn:ietf:params:xml:ns:pidf" xmlns:dm="urn:ietf:params:xml:ns:pidf:data-model"

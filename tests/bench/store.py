@@ -82,7 +82,6 @@ class Bench:
     def pair(self):
         store = stores.Presenced(self.folder, 2)
         try:
-            store.cluster.nodes[0].ctl("setting", "set", "failover.hand_over_vote", "true")
             store.cluster.nodes[0].ctl("cluster", "wait")
             for role in ("leader", "follower") * self.arguments.times:
                 self.guarded("pair", role, store.kind,

@@ -20,7 +20,7 @@ import tokens
 from directory import LOGINS, employee, login_cpu_us
 from jobs import add_directory, document, ended
 from provisioning import Telephony, add_app_user
-from server import ROOT, Server
+from server import PASSWORD, ROOT, Server
 from slapd import Slapd
 from wire import Wire
 
@@ -38,7 +38,7 @@ def deploy(stack: contextlib.ExitStack, slapd: Slapd, users: int) -> tuple[Serve
     add_app_user(telephony, "axl", "axl-read-only")
     trust = ("--address", telephony.address, "--ca-certificate", central.pki / "ca.pem")
     login = ("--axl-user", "axl", "--axl-password-stdin")
-    central.ctl("telephony", "add", "t1", *trust, *login, stdin="secret-axl")
+    central.ctl("telephony", "add", "t1", *trust, *login, stdin=PASSWORD.format("axl"))
     return central, telephony
 
 

@@ -15,7 +15,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 from cases import case, expect
 from provisioning import Axl, Telephony, add_app_user, ctl_json, get_xml, uds_url, web_session
-from server import Server
+from server import PASSWORD, Server
 
 USERS = int(os.environ.get("PRESENCED_BENCH_USERS", "75000"))
 
@@ -56,7 +56,7 @@ def a_large_directory():
             "--ca-certificate",
             central.pki / "ca.pem",
             "--axl-password-stdin",
-            stdin="secret-axl",
+            stdin=PASSWORD.format("axl"),
         )
         axl, session = Axl(remote), stack.enter_context(web_session(remote))
         axl.getCCMVersion()

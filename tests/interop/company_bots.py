@@ -159,7 +159,6 @@ def biboumi_loses_no_message_in_a_failover():
 
         leader.spawn()
         cluster.wait_well()
-        spare.ctl("setting", "set", "xmpp.component_ping", "true")
         os.kill(gateway.process.pid, signal.SIGSTOP)
         alice.send("".join(f"<message to='#ops@irc.test' type='groupchat'><body>line {n}.</body>"
                            "</message>" for n in range(10)))

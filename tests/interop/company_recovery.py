@@ -144,8 +144,6 @@ def users_are_rebalanced_and_moved():
 @case
 def one_node_serves_after_a_handover_and_after_a_takeover():
     company, im1, im2 = pair()
-    im1.ctl("setting", "set", "failover.hand_over_vote", "--default")
-    company.follow(blocks(PAIR + "Planned work")[0], "im1")
     im2.stop()
     im1.ctl("room", "add", "handover", "alice")
     company.bring_back("im2")

@@ -276,7 +276,7 @@ def errors_have_their_codes():
                 nobody,
                 "POST",
                 "/users/axl/sessions",
-                "<session><password>secret-axl</password></session>",
+                f"<session><password>{PASSWORD.format('axl')}</password></session>",
             ),
             (
                 (400, 123),
@@ -422,11 +422,9 @@ def zeep_with_ciscos_layout():
     (alice,) = new_users("alice")
     contacts = {"contact": [{"contactURI": f"{alice}@{DOMAIN}"}]}
     basic, hour = {"presenceType": "BASIC_PRESENCE"}, {"expiration": 3600}
-    setting("pws.cisco_soap", "true")
     with contextlib.ExitStack() as stack:
-        stack.callback(setting, "pws.cisco_soap", "false")
         url, soap = stack.enter_context(Endpoint()).url, Soap(cluster().nodes[0], "soap11")
-        success = soap.service.login(username="app", password="secret-app").success
+        success = soap.service.login(username="app", password=PASSWORD.format("app")).success
         expect(success.backupServer in [node.address for node in cluster().nodes[1:]], success)
         app = success["session-key"]
         key = soap.service.login(username=alice, **{"app-session-id": app}).success["session-key"]
@@ -457,7 +455,7 @@ def zeep_and_curl_across_a_node_kill():
     contacts = {"contact": [{"contactURI": contact}]}
     with Endpoint() as soap_endpoint, Endpoint() as rest_endpoint:
         soap = Soap(first, "soap11")
-        app = soap.login("app", password="secret-app")
+        app = soap.login("app", password=PASSWORD.format("app"))
         key = soap.login(alice, **{"app-session-id": app})
         endpoint = soap(
             app, "registerEndPoint", url=soap_endpoint.url, expiration=3600, endPointID=0
@@ -478,7 +476,7 @@ def zeep_and_curl_across_a_node_kill():
             "",
             "POST",
             "/users/other/sessions",
-            "<session><password>secret-other</password></session>",
+            f"<session><password>{PASSWORD.format('other')}</password></session>",
         )
         expect(
             ElementTree.fromstring(login).findtext("backupServer")
@@ -533,7 +531,8 @@ def zeep_and_curl_across_a_node_kill():
             key, "getPolledPresence", contactsList=contacts, presenceType="RICH_PRESENCE"
         ).richPresenceList._value_1
         expect(document.find(f".//{RPID}dnd") is not None, etree.tostring(document))
-        soap(key, "unsubscribe", subscriptionID=number, unsubscribeAll=True)
+        everything = {"subscriptionID": number, "unsubscribeAll": True}
+        soap(key, "unsubscribe", unsubscribeRequest=everything)
         soap(app, "unregisterEndPoint", endPointID=endpoint)
         try:
             soap(key, "setPresence", presenceInfo={"basicPresence": "DND", "override": False})

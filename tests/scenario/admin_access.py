@@ -246,7 +246,7 @@ def the_trail_has_changes_and_refusals_without_secrets():
     everything = json.dumps(records())
     expect(
         "hunter2" not in everything
-        and "secret-" not in everything
+        and "Zq-" not in everything
         and "wrong-password" not in everything,
         everything,
     )

@@ -16,9 +16,9 @@ from cases import case, expect, wait_for
 from kerberos import CLIENT as PRINCIPAL
 from kerberos import Realm
 from provisioning import Axl, add_app_user, ctl_json, findings
-from server import DOMAIN, Cluster, Server, old_default
+from server import DOMAIN, Cluster, Server
 from sip import Agent, pidf
-from sip_site import metric, setting, sip_users, trunk
+from sip_site import metric, sip_users, trunk
 from wire import CLIENT, signed_in
 
 LIMIT_S = 30
@@ -143,14 +143,11 @@ def radicale_event_reaches_xmpp_and_sip_watchers():
 
         odd = (f'DTSTART;TZID="(UTC+01:00) Brussel":{iso(time.time(), "%Y%m%d")}T000000',)
         radicale.put(f"/{user}/work/odd.ics", *odd, "DURATION:P2D")
-        with setting(node(), "presence.show_out_of_office", "false"):
-            radicale.put(f"/{user}/work/daily.ics", *series, "X-MICROSOFT-CDO-BUSYSTATUS:OOF")
-            read = ctl_json(node(), "calendar", "refresh", user)
-            expect(read["state"] == "free" and "Brussel" in read["skipped"], read)
+        radicale.put(f"/{user}/work/daily.ics", *series, "X-MICROSOFT-CDO-BUSYSTATUS:OOF")
+        read = ctl_json(node(), "calendar", "refresh", user)
+        expect(read["state"] == "away" and "Brussel" in read["skipped"], read)
         wait_for("finding", lambda: "calendar.event" in findings(node(), "calendar"), LIMIT_S)
         s.sees(user, ABSENT)
-        with setting(node(), "presence.show_out_of_office", "false"):
-            s.sees(user, "available")
 
         node().ctl("calendar", "update", "main", "--password-stdin", stdin="wrong")
         refused("HTTP 401", "calendar", "refresh", user)
@@ -158,7 +155,6 @@ def radicale_event_reaches_xmpp_and_sip_watchers():
 
 
 @case
-@old_default(node, "presence.show_out_of_office")
 def graph_paging_tokens_and_missing_mailboxes():
     with scene(8) as s:
         user, tentative, *others = s.users
@@ -177,7 +173,7 @@ def graph_paging_tokens_and_missing_mailboxes():
         expect(state_of(tentative)["state"] == "free")
 
         graph.tokens.clear()  # revoked
-        graph.events[mail(user)] = now("free") + now("oof")
+        graph.events[mail(user)] = now("free")
         expect(ctl_json(node(), "calendar", "refresh", user)["state"] == "free")
         s.sees(user, "available")
 

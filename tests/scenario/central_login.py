@@ -60,9 +60,9 @@ def start_site():
     telephony.ctl("profile", "add", "central", "--im-primary", n1.name, "--im-secondary", n2.name,
                   "--default")
     tokens.enable(telephony)
-    telephony.ctl("appuser", "add", "axl", "--role", "axl", "--password-stdin", stdin="axl-secret")
+    telephony.ctl("appuser", "add", "axl", "--role", "axl", "--password-stdin", stdin=PASSWORD.format("axl"))
     n1.ctl("telephony", "add", "t1", "--address", telephony.address, "--axl-user", "axl",
-           "--axl-password-stdin", "--ca-certificate", n1.pki / "ca.pem", stdin="axl-secret")
+           "--axl-password-stdin", "--ca-certificate", n1.pki / "ca.pem", stdin=PASSWORD.format("axl"))
     tokens.wait_for_keys(n1)
     return types.SimpleNamespace(central=central, nodes=central.nodes, t1=telephony, slapd=slapd)
 

@@ -21,7 +21,7 @@ from node_time import error_of, move_time, pass_time, step_clock, time_of
 from people import bare
 from provisioning import Telephony, add_app_user
 from released import RELEASE_0_3_0, released_build
-from server import Cluster, Server
+from server import PASSWORD, Cluster, Server
 from wire import signed_in
 
 DAY = 86400
@@ -203,7 +203,7 @@ def the_key_sync_names_a_wrong_clock():
         tokens.enable(remote)
         central.ctl("telephony", "add", "t1", "--address", remote.address, "--axl-user", "axl",
                     "--ca-certificate", central.pki / "ca.pem", "--axl-password-stdin",
-                    stdin="secret-axl")
+                    stdin=PASSWORD.format("axl"))
         says(central.ctl("check", "telephony", may_fail=True), DEGRADED, "120 minutes behind")
         move_time(remote, 0)
         says(central.ctl("telephony", "sync", "t1"), OK, "Synchronized")

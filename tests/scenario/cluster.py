@@ -19,7 +19,7 @@ import cases
 from cases import Skip, case, expect, wait_for
 from clusterwork import DEGRADED, OK, REFUSED, UNREACHABLE, USAGE, Writer, says
 from provisioning import findings
-from server import DOMAIN, Cluster, Server
+from server import DOMAIN, PASSWORD, Cluster, Server
 from wire import CLIENT, signed_in
 
 FAKETIME = "/usr/lib/x86_64-linux-gnu/faketime/libfaketimeMT.so.1"
@@ -237,7 +237,7 @@ def one_directory_roster_archive():
     """Made on one node, there on the others: accounts, contacts, messages, settings."""
     made = cluster()
     first, second, third = made.nodes
-    first.ctl("user", "add", "dora", "--password-stdin", stdin="secret-dora\n")
+    first.ctl("user", "add", "dora", "--password-stdin", stdin=PASSWORD.format("dora"))
     made.wait_well()
     dora = signed_in(third, "dora")
     bob = signed_in(second, "bob")

@@ -100,12 +100,9 @@ def its_rooms_survive_a_resumption_on_another_node():
 @case
 def unread_messages_outlast_its_connection():
     nodes = configured()
-    # meet() would leave a ping unanswered, and the server sends one ping at a time.
-    nodes[1].ctl("setting", "set", "xmpp.component_ping", "false")
     room, gateway, alice = meet(nodes, "unread")
-    nodes[1].ctl("setting", "set", "xmpp.component_ping", "true")
     alice.send(groupchat(alice.jid, room, "to the room"))
-    gateway.until("to the room", "<ping")
+    gateway.until("to the room")
     alice.message(BOT, "to the bot")
     gateway.until("to the bot")
     for is_closed in (True, False):  # the second connection is replaced by the third
@@ -118,7 +115,7 @@ def unread_messages_outlast_its_connection():
     gateway.send(f"<iq from='{GATEWAY}' to='{DOMAIN}' type='result' id='presenced-delivery'/>"
                  f"<message from='{BOT}' to='{alice.jid}' type='chat'><body>read</body></message>")
     alice.wait_message("read")
-    nodes[1].ctl("setting", "set", "xmpp.component_ping", "false")
+    nodes[1].ctl("setting", "set", "log.level", "info")  # a commit after that of the confirmation
     gateway.socket.close()
     gateway = component(nodes[1])
     alice.send(groupchat(alice.jid, room, "the last"))
@@ -139,8 +136,7 @@ def unread_messages_outlast_an_upgrade() -> None:
         node.write_config("defer_upgrade: true\n")
         node.start().add_users("alice")
         node.ctl("setting", "set", f"component.{GATEWAY}", "--password-stdin", stdin=SECRET + "\n")
-        node.ctl("setting", "set", "xmpp.component_ping", "true")
-        for level, wanted in ((3, ["0"]), (5, ["0", "1"]), (5, ["2"])):
+        for level, wanted in ((3, ["0"]), (6, ["0", "1"]), (6, ["2"])):
             expect(ctl_json(node, "cluster", "status")["commandLevel"] == level)
             gateway, alice = component(node), signed_in(node, "alice")
             contact = f"c{wanted[-1]}@{GATEWAY}"
@@ -150,8 +146,10 @@ def unread_messages_outlast_an_upgrade() -> None:
             alice.message(BOT, wanted[-1])
             got = gateway.until("'subscribed'", f"<body>{wanted[-1]}<")
             expect(re.findall("<body>(.)", got) == wanted, got)
-            for _ in range(3 if level > 3 else 0):  # commits, of which the first confirms all
-                node.ctl("setting", "set", "xmpp.component_ping", "false")
+            if level > 3:
+                gateway.confirm(alice)
+                for _ in range(3):  # commits that follow those of the confirmation
+                    node.ctl("setting", "set", "log.level", "info")
             alice.leave()
             gateway.socket.close()
             node.stop()

@@ -203,8 +203,7 @@ def config_apply_alone():
 
 @functools.cache
 def server():
-    """Without settings, because the cases compare whole exports and prune."""
-    return to_close.enter_context(contextlib.closing(Server(has_old_defaults=True))).start()
+    return to_close.enter_context(contextlib.closing(Server())).start()
 
 
 @case

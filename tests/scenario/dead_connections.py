@@ -39,6 +39,8 @@ from server import DOMAIN, PASSWORD, Server, free_address, make_certificate
 from uploads import upload
 from wire import CLIENT, signed_in
 
+Server.has_plain_sip = True
+
 LIMIT_S = 120
 USES_MAX = 6  # of a row: two in each attempt
 started = contextlib.ExitStack()
@@ -219,7 +221,7 @@ def telephony(name, *options):
         address,
         *options,
         *login,
-        stdin="secret-axl",
+        stdin=PASSWORD.format("axl"),
     )
     return relay, home
 

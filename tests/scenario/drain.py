@@ -16,7 +16,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 from cases import case, expect, wait_for
 from clusterwork import OK, REFUSED, close, cluster, online, resume, says, sees
-from server import ADMIN_PORT, DOMAIN, old_default
+from server import ADMIN_PORT, DOMAIN
 from sip import Agent, uri
 from wire import CLIENT, SM, STREAM, Wire, show, signed_in, stream_error
 
@@ -83,7 +83,6 @@ def clients_are_told_of_the_others():
 
 
 @case
-@old_default(cluster, "failover.refuse_connections")
 def rolling_drain():
     """Every node hands its clients over in turn: they go on where they were told, their contacts
     see no change, and no message is lost."""
@@ -118,9 +117,7 @@ def rolling_drain():
         sent += 1
         bob.message(alice.jid, f"d{sent}")
         told += [e for e in until_body(alice, f"d{sent}")]
-        goes = sent_on(node)
-        expect(goes and node_at(made, goes) is not node, "a new client is sent to", goes)
-        expect(sent_on(node) is None, "who comes back is not served")
+        expect(not open_ports(node), "a drained node takes clients")
         says(node.ctl("node", "drain", node.name, may_fail=True), REFUSED, "already failed over or drained")
         fall_back(made, node)
         expect(sent_on(node) is None, "after the fallback clients are sent on")
@@ -144,22 +141,14 @@ def until_body(wire, body):
 
 
 @case
-@old_default(cluster, "failover.refuse_connections")
 def who_cannot_resume_is_told():
-    """A client without resumption hears that the service shuts down, and is served again when it
-    knows no other node."""
+    """A client without resumption hears that the service shuts down."""
     made = cluster()
     made.wait_well()
     node = made.nodes[2]
     carol = signed_in(node, "carol", "c")
     says(node.ctl("node", "drain", node.name), OK, "is drained")
     expect(stream_error(carol) == "system-shutdown", "not told")
-    time.sleep(2.5)  # its sign-in may not have known of the order
-    expect(sent_on(node, is_direct=True), "served at once")
-    again = signed_in(node, "carol", "c")
-    again.message(again.jid, "still served")
-    again.wait_message("still served")
-    again.leave()
     fall_back(made, node)
 
 

@@ -162,11 +162,6 @@ def a_file_goes_with_its_uploaders_first_message():
     east().ctl("file", "restore", url)
     is_in("available", url)
 
-    with setting("upload.follow_message", "false"):
-        kept, number = sent(alice, bob)
-        retract(alice, bob, number)
-    is_in("available", kept)
-
     room = occupant.create(bob)
     occupant.entered(alice, room, "Alice")
     url, number = posted(alice, room)

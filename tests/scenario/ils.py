@@ -30,7 +30,7 @@ from ils_site import (
     wait_up_to_date,
 )
 from provisioning import Telephony, add_app_user, ctl_json, findings, uds_url, web_session
-from server import Server, free_address, make_certificate
+from server import PASSWORD, Server, free_address, make_certificate
 
 started = contextlib.ExitStack()
 HOMES = {"hub1": "erin", "hub2": "frank", "spoke1": "gina", "spoke2": "hank"}
@@ -84,7 +84,7 @@ def add_entry(central, node):
     central.ctl(
         *("telephony", "add", node.name, "--address", node.address, "--axl-user", "axl"),
         *("--ca-certificate", central.pki / "ca.pem", "--axl-password-stdin"),
-        stdin="secret-axl",
+        stdin=PASSWORD.format("axl"),
     )
 
 

@@ -26,7 +26,7 @@ from clusterwork import DEGRADED, OK, REFUSED, UNREACHABLE, USAGE, close, cluste
 from node_time import move_time
 from provisioning import ctl_json
 from server import (ADMIN_PORT, DOMAIN, PASSWORD, Cluster, Server, free_address,
-                    make_certificate, old_default)
+                    make_certificate)
 from wire import CLIENT, STREAM, Wire, signed_in
 
 RECOVER = "--recover-lost-majority"
@@ -190,7 +190,6 @@ def restart(node):
 
 
 @case
-@old_default(cluster, "failover.refuse_connections")
 def a_drained_node_blocks_the_next_restart():
     made = cluster()
     n1, n2, _ = made.nodes
@@ -202,7 +201,7 @@ def a_drained_node_blocks_the_next_restart():
     expect(("node.drained", "n1") in problems(n1, "node") and check_state(n1, "node.drained") == 1)
     waited = n1.ctl("cluster", "wait", "--timeout", 1, may_fail=True)
     says(waited, DEGRADED, "n2 is drained", "presencectl node fallback n2")
-    expect(redirect_of(n2), "a drained node serves")
+    expect(not n2.answers(), "a drained node serves")
     n1.ctl("node", "fallback", "n2")
     expect(redirect_of(n2) is None, "n2 still redirects")
     restart(n2)
@@ -352,9 +351,6 @@ def host_names_appear_in_every_url_and_record():
         expect(f"n2.{DOMAIN}" not in zone, zone)
         listed = made.status(n1)["nodes"][1]
         expect((listed["host"], listed["consoleUrl"]) == (n2.host, f"https://{n2.host}:9443/"))
-        n1.ctl("setting", "set", "failover.refuse_connections", "false")
-        n1.ctl("node", "drain", "n2")
-        expect(redirect_of(n2) == f"{n1.host}:5222")
 
         says(n1.ctl("check", "certs", may_fail=True), OK)
         make_certificate(n2.pki, "n2", "/CN=n2", f"subjectAltName=DNS:{DOMAIN},DNS:*.{DOMAIN}")

@@ -146,37 +146,27 @@ def the_only_voter_refuses_an_ended_session_without_a_count():
 
 
 @case
-def a_takeover_resumes_only_the_sessions_of_a_clean_stop():
-    for is_clean in (True, False):
-        with contextlib.closing(new_pair()) as made:
-            owner, survivor = made.nodes
-            owner.ctl("setting", "set", "failover.hand_over_vote", "false")
-            alice = managed(owner, "alice")
-            if is_clean:
-                stop(owner)
-            else:
-                survivor.process.send_signal(signal.SIGSTOP)
-                try:
-                    wait_no_quorum(owner)
-                    alice.message(alice.jid, "acknowledged by one node")
-                    alice.wait_acknowledged(2)
-                    owner.kill()
-                finally:
-                    survivor.process.send_signal(signal.SIGCONT)
-            wait_no_quorum(survivor)
-            wait_for(
-                "the takeover",
-                lambda node=survivor: not node.ctl(
-                    "node", "takeover", "n1", "--yes", may_fail=True
-                ).returncode,
-                LIMIT_S,
-            )
-            signed_in(survivor, "bob").leave()
-            if is_clean:
-                resumed(survivor, alice, 1).leave()
-            else:
-                for _ in range(2):  # the first refusal ends the session
-                    expect_refusal_without_count(survivor, alice)
+def a_takeover_refuses_the_sessions_of_a_crashed_node():
+    with contextlib.closing(new_pair()) as made:
+        owner, survivor = made.nodes
+        alice = managed(owner, "alice")
+        survivor.process.send_signal(signal.SIGSTOP)
+        try:
+            wait_no_quorum(owner)
+            alice.message(alice.jid, "acknowledged by one node")
+            alice.wait_acknowledged(2)
+            owner.kill()
+        finally:
+            survivor.process.send_signal(signal.SIGCONT)
+        wait_no_quorum(survivor)
+        wait_for(
+            "the takeover",
+            lambda: not survivor.ctl("node", "takeover", "n1", "--yes", may_fail=True).returncode,
+            LIMIT_S,
+        )
+        signed_in(survivor, "bob").leave()
+        for _ in range(2):  # the first refusal ends the session
+            expect_refusal_without_count(survivor, alice)
 
 
 @case

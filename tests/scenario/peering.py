@@ -138,7 +138,8 @@ def t26_presence_and_messages_cross_and_duplicates_are_named():
     expect(listed == [{"address": bare("twice"), "isLocal": True, "peers": ["west"]}], listed)
     expect(bare("twice") in findings(west, "peers")["peers.duplicates"])
     for verb in ("user", "enduser"):
-        error = refusal(west, verb, "add", "early", "--password-stdin", stdin="secret-1")
+        password = PASSWORD.format("early")
+        error = refusal(west, verb, "add", "early", "--password-stdin", stdin=password)
         expect("peer cluster east is already home" in error, error)
     west.ctl("user", "remove", "twice", "--yes")
     wait_for("end of the duplicate", lambda: not ctl_json(east, "peer", "duplicates")["duplicates"])

@@ -180,13 +180,17 @@ def unknown_names_delay_the_answer_for_a_peers_user() -> None:
 
 
 @case
-def one_client_learns_only_a_few_homes() -> None:
+def a_client_that_guesses_names_learns_no_homes() -> None:
     hq, eu, _ = opened()
     hq.ctl("setting", "set", "auth.home_lookups_max", "1")
     restart(hq)
     try:
-        for _ in range(2):
-            expect(eu.address in xmpp_answer("PLAIN", f"\0{LENA}\0any"))
+        for name in (LENA, GRACE):  # an office behind one address has no limit
+            expect(eu.address in xmpp_answer("PLAIN", f"\0{name}\0any"))
+        guess = Wire(hq, is_direct=True)
+        guess.open(sender=f"nobody@{DOMAIN}")
+        guess.next()
+        guess.cut()
         for attempt in (
             lambda name: ("PLAIN", f"\0{name}\0any"),
             functools.partial(tokens.oauthbearer, "forged"),
@@ -197,8 +201,8 @@ def one_client_learns_only_a_few_homes() -> None:
         wire.open(sender=GRACE)
         expect("mechanisms" in show(wire.next()))
         wire.cut()
-        with sip.Agent(hq, "lena", password="") as phone:
-            phone.register(status=302)
+        with sip.Agent(hq, "nobody", password="") as phone:
+            phone.register(status=401)
         with sip.Agent(hq, "g.hopper", password="", address=phone.address) as phone:
             phone.register(status=401)
         hq.ctl("setting", "set", "auth.trusted_networks", "127.0.0.0/8")

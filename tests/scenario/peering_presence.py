@@ -206,8 +206,6 @@ def a_login_leads_home_and_an_outage_names_it():
         f"<username>{grace}</username><app-session-id>{app.key}</app-session-id>"
         "</login></Body></Envelope>"
     )
-    with setting(east, "pws.cisco_soap", "false"):
-        expect(f"Log in at {server}" in app.send("POST", "/soap", login).text)
     answer = ElementTree.fromstring(app.ask("POST", "/soap", login).text)
     expect(answer.find(f".//{pws.NS}redirect").get("primaryServer") == server)
 

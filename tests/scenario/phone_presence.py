@@ -15,10 +15,11 @@ from cases import case, expect, wait_for
 from dnsmasq import Dnsmasq
 from phone_peer import LIMIT_S, PhonePeer, dialog_info, pidf
 from provisioning import Axl, Telephony, add_app_user, ctl_json, expect_fault, findings
-from server import DOMAIN, Cluster, free_address, make_authority, make_certificate
+from server import DOMAIN, PASSWORD, Cluster, free_address, make_authority, make_certificate
 from sip import Agent
 from wire import CLIENT, signed_in
 
+AXL_SECRET = PASSWORD.format("axl")
 USERS = ("erin", "frank", "hank", "ivy", "judy", "kim")
 ERIN_DESK, ERIN_HOME, SHARED_DESK = "SEP0000000000E1", "SEP0000000000E2", "SEP0000000000A1"
 IN_A_CALL = pidf("closed", "e:busy")  # as Unified CM says it
@@ -57,7 +58,7 @@ def telephony():
 def add_telephony(node, name, address, *options):
     login = ("--axl-user", "axl", "--axl-password-stdin", "--ca-certificate", node.pki / "ca.pem")
     return node.ctl(
-        "telephony", "add", name, "--address", address, *login, *options, stdin="secret-axl"
+        "telephony", "add", name, "--address", address, *login, *options, stdin=AXL_SECRET
     )
 
 
@@ -171,16 +172,16 @@ def t15_gateway_order():
     refused(node, "telephony readdress t9", "telephony", "update", "t9", "--address", new)
     refused(node, "already has this address", "telephony", "readdress", "t9", telephony().address)
     readdress = ("telephony", "readdress", "--password-stdin", "t9")
-    result = node.ctl(*readdress, "not a host", stdin="secret-axl", may_fail=True)
+    result = node.ctl(*readdress, "not a host", stdin=AXL_SECRET, may_fail=True)
     expect(result.returncode != 0 and "must be a host name" in result.stderr, result)
-    expect(len(node.ctl(*readdress, new, stdin="secret-axl").stdout.splitlines()) == 4)
+    expect(len(node.ctl(*readdress, new, stdin=AXL_SECRET).stdout.splitlines()) == 4)
     for noun in ("telephony", "gateway", "acl", "tlspeer", "tlscontext"):
         listing = node.ctl(noun, "list").stdout.replace(",", " ").split()
         expect(new in listing and old not in listing, listing)
     refused(node, "in use by TLS context", "tlspeer", "remove", new, "--yes")
     node.ctl("gateway", "remove", "t9", "--yes")
     update = ("telephony", "update", "t9", "--address", old)
-    node.ctl(*update, "--axl-password-stdin", stdin="secret-axl")
+    node.ctl(*update, "--axl-password-stdin", stdin=AXL_SECRET)
     node.ctl("telephony", "remove", "t9", "--yes")
     node.ctl("tlscontext", "update", "default", "--peer-subject", telephony().address)
     node.ctl("tlspeer", "remove", new, "--yes")

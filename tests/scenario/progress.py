@@ -22,7 +22,6 @@ from network import Network
 from server import ADMIN_PORT, Cluster
 from sip import Agent, uri
 from sip_site import metric
-from wire import Wire, stream_error
 
 LIMIT_S = 60
 PROMISED_S = 15
@@ -152,12 +151,7 @@ def watched_by_systemd(node):
 
 
 def expect_refusals(node):
-    wire = Wire(node, is_direct=True)
-    wire.open()
-    expect(stream_error(wire) == "see-other-host")
-    wire = Wire(node, is_direct=True)  # unlike a drained node, it serves no client that returns
-    wire.open()
-    expect(stream_error(wire) == "see-other-host")
+    expect(not node.answers(), "it takes clients")
     expect(http_status(node, 8443, "/cucm-uds/version") == 503)
     with Agent(node, "chatter0") as phone:
         wait_for("503 for SIP", lambda: phone.request("OPTIONS", uri("chatter1")).status == 503)
@@ -184,7 +178,6 @@ def an_impaired_node_refuses_connections():
 def every_report_agrees_on_a_hung_disk():
     with nodes(3) as made, watched_by_systemd(made.nodes[1]):
         sick = made.nodes[1]
-        sick.ctl("setting", "set", "failover.refuse_connections", "false")  # it then redirects
         with chat_on(made, sick) as chat:
             hang(sick)
             wait_reported(made, sick, HUNG, made.nodes)

@@ -319,7 +319,6 @@ def nginx_passes_each_kind_of_client_to_the_node_that_is_not_drained():
 
 
 @case
-@old_default(lambda: (site().n1, site().t1), "failover.refuse_connections")
 def a_drained_node_fails_the_health_check_and_redirects_nobody():
     s = balanced("passthrough")
     ready = f"https://{s.n1.address}:{s.port}/readyz"

@@ -1,18 +1,16 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""`setup --secure` and `--recommended`, the notes of `check` about their values, HSTS, and the
-bounds on callers that have no login or only a sender token."""
+"""`setup`, the safe defaults and the notes of `check` about weaker values, HSTS, and the bounds on
+callers that have no login or only a sender token."""
 
 import contextlib
 import functools
 import pathlib
-import re
 import subprocess
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
-import manual
 import uploads
 from cases import case, expect, wait_for
 from company_machine import NodeMachine
@@ -21,17 +19,19 @@ from provisioning import ctl_json, findings, web_session
 from server import ADMIN_PORT, DOMAIN, PASSWORD, Server, make_certificate
 from wire import signed_in
 
-NOTES = {"passwords.length", "passwords.admin_length", "passwords.name", "security.directory",
-         "security.destinations", "security.synced_fields", "security.vcard", "security.sip",
-         "security.refresh", "security.senders", "passwords.common", "security.homes",
-         "security.leavers"}
+WEAK = {"password.length_min": 0, "password.admin_length_min": 0, "password.reject_name": "false",
+        "password.reject_common": "false", "uds.require_authentication": "false",
+        "directory.override_vcard": "false", "messages.sender_per_minute": 0,
+        "auth.home_lookups_max": 0}
+NOTES = {"passwords.length", "passwords.admin_length", "passwords.name", "passwords.common",
+         "security.directory", "security.vcard", "security.senders", "security.homes"}
 BEHIND_NAT = "im1.cloud.example.com"
 to_close = contextlib.ExitStack()
 
 
 @functools.cache
 def node():
-    return to_close.enter_context(contextlib.closing(Server(has_old_defaults=True))).start()
+    return to_close.enter_context(contextlib.closing(Server())).start()
 
 
 def request(method, port, path, token=None, **options):
@@ -101,17 +101,18 @@ def file_links_name_a_node_only_until_there_is_a_public_url():
 
 
 @case
-def setup_secure_gives_a_new_cluster_safe_values():
+def plain_setup_gives_a_new_cluster_safe_values():
     with new_machine("im1.dc.example.com") as (im1, setup):
-        empty = f"{setup} --site east --secure --for-restore"
-        setup += f" --site east --secure --domain {DOMAIN} --admin alice"
+        empty = f"{setup} --site east --for-restore"
+        setup += f" --site east --domain {DOMAIN} --admin alice"
         prints(im1, empty, 0, "im1 is running and empty")
         prints(im1, "presencectl cluster status", 4, "not initialised")
         prints(im1, setup, 1, "at least 15 characters", password="fourteen-chars")
         prints(im1, setup, 0, "log in as alice")
+        prints(im1, f"{setup} --secure --recommended", 0, "keeps its password")
         prints(im1, empty, 1, "already has a cluster")
         prints(im1, "presencectl check passwords security --strict", 0, "checks passed")
-        prints(im1, "presencectl setting get presence.temporary", 0, "false")
+        prints(im1, "presencectl setting get presence.temporary", 0, "true")
         prints(im1, "presencectl user add bob", 1, "at least 8 characters", password="short")
         prints(im1, "presencectl user add bob", 1, "too common", password="password")
         im1.ctl("setting", "set", "password.length_min", 6)
@@ -125,10 +126,42 @@ def setup_secure_gives_a_new_cluster_safe_values():
 
 
 @case
+def setup_can_open_plain_sip_and_keep_the_former_values():
+    with new_machine("im1.dc.example.com") as (im1, setup):
+        setup += f" --domain {DOMAIN} --admin alice"
+        prints(im1, f"{setup} --secure=perhaps", 2, "--secure is true or false")
+        prints(im1, f"{setup} --secure=false --recommended=false", 0, "log in as alice")
+        wait_for("port 5060", lambda: ":5060 " in im1.run("ss -Hlnu"), 60)
+        prints(im1, "presencectl check passwords security --strict", 4, "without TLS", "values: 1,")
+        changes = ctl_json(im1, "setting", "recommend")["changes"]
+        expect([change["name"] for change in changes] ==
+               ["presence.temporary", "roster.auto_accept", "rooms.default_non_anonymous"], changes)
+        expect(not ctl_json(im1, "setting", "get", "roster.auto_accept").get("isSet"))
+
+
+@case
+def setup_works_without_systemd():
+    with new_machine("im1.dc.example.com") as (im1, setup):
+        setup += f" --domain {DOMAIN} --admin alice --public-url https://im1.dc.example.com"
+        im1.run("rm -r /run/systemd /run/presenced /var/lib/presenced\n"
+                "mkdir log && mount -n --bind log /var/log")
+        output = im1.run(setup, "fifteen-letters")
+        pid = output.partition("runs as process ")[2].partition(",")[0]
+        try:
+            expect("log in as alice" in output and "runuser -u presenced --" in output, output)
+            prints(im1, f"stat -c %U /proc/{pid}/task", 0, "presenced")
+            im1.run("curl -sf --cacert ca.pem --retry 30 --retry-all-errors "
+                    "https://im1.dc.example.com/readyz")
+            expect("runs as process" not in im1.run(setup, "fifteen-letters"), "it started twice")
+        finally:
+            im1.run(f"kill {pid}; while [ -S /run/presenced/im1/admin.sock ]; do sleep 0.1; done")
+
+
+@case
 def setup_of_a_running_node_changes_only_a_cluster_without_users():
     with contextlib.closing(Server()) as new:
         def setup(admin, password, *more):
-            return new.ctl("setup", new.address, "--name", "n1", "--running", "--secure", "--cert",
+            return new.ctl("setup", new.address, "--name", "n1", "--running", "--cert",
                            new.pki / "n1.pem", "--key", new.pki / "n1.key", "--domain", DOMAIN,
                            "--admin", admin, "--password-stdin", *more, stdin=password,
                            may_fail=True)
@@ -142,11 +175,9 @@ def setup_of_a_running_node_changes_only_a_cluster_without_users():
         new.ctl("user", "add", "alice", "--password-stdin", stdin="an interrupted run")
         expect("log in as alice" in setup("alice", "fifteen-letters").stdout)
         expect(role("alice") == "admin", role("alice"))
-        for rule in ("password.length_min", "password.reject_common"):
-            new.ctl("setting", "set", rule, "--default")
         expect("nothing was changed" in setup("alice", "fifteen-letters").stdout)
         expect("nothing was changed" in setup("bob", "fifteen-letters").stdout)
-        new.ctl("user", "add", "bob", "--password-stdin", stdin="short")
+        new.ctl("user", "add", "bob", "--password-stdin", stdin=PASSWORD.format("bob"))
         expect("nothing was changed" in setup("bob", "fifteen-letters").stdout)
         expect(not role("bob"), role("bob"))
 
@@ -159,79 +190,48 @@ def notes():
 
 @case
 def check_notes_each_weak_value_with_its_fix():
+    expect(not notes(), notes())
+    for name, value in WEAK.items():
+        node().ctl("setting", "set", name, value)
     expect(set(notes()) == NOTES, notes())
     shown = node().ctl("check", "passwords", "security").stdout
     expect(shown.count(" note ") == shown.count("fix: ") == len(NOTES), shown)
     expect(node().ctl("check", "passwords", "--strict", may_fail=True).returncode == 4)
-    settings = [fix.split()[1:] for fix in notes().values() if fix.startswith("presencectl ")]
-    for command in settings:
-        node().ctl(*command)
-    expect(set(notes()) == {"security.sip"}, notes())
-    node().ctl("check", "passwords", "--strict")
-    for command in settings:
-        node().ctl(*command[:-1], "--default")
+    for fix in notes().values():
+        node().ctl(*fix.split()[1:])
+    node().ctl("check", "passwords", "security", "--strict")
 
 
 @case
-def the_manuals_recommended_values_are_noted_and_applied():
-    page = manual.section("start/install.md#Recommended values")
-    table = dict(re.findall(r"^\| `(\S+)` \| `(\S+)` \|", page, re.MULTILINE))
-    with contextlib.closing(Server(has_old_defaults=True)) as old:
-        def noted():
-            found = ctl_json(old, "check", "recommended", "--strict")["findings"]
-            return dict(re.search(r"set (\S+) (\S+);", f["fix"]).groups()
-                        for f in found if f["isNote"])
-
+def recommend_secure_resets_weak_values_and_keeps_longer_minimums():
+    with contextlib.closing(Server(settings=WEAK | {"password.length_min": 12})) as weak:
         def recommend(*options):
-            changes = ctl_json(old, "setting", "recommend", *options)["changes"]
-            return {change["name"]: change["to"] for change in changes}
+            changes = ctl_json(weak, "setting", "recommend", *options)["changes"]
+            return {change["name"] for change in changes}
 
-        def room(*command):
-            options = ctl_json(old, "room", *command)["options"]
-            return {name for name in ("nonAnonymous", "membersOnly") if options.get(name)}
+        weak.start()
+        expect(not recommend())
+        wanted = WEAK.keys() - {"password.length_min"}
+        expect(recommend("--secure", "--dry-run") == wanted == recommend("--secure"), wanted)
+        expect(not recommend("--secure"))
+        expect(weak.ctl("setting", "get", "password.length_min").stdout == "12\n")
 
-        old.start().add_users("alice")
-        old.ctl("team", "join", "sales", "alice")
-        expect(table and recommend("--dry-run") == table == noted(), table, noted())
-        expect(not room("add", "before", "alice", "--team", "sales"))
-        expect(recommend() == table)
-        expect(not noted() and not recommend(), noted())
-        expect(not room("show", "before"))
+
+@case
+def a_teams_room_is_for_members_only():
+    def room(*command):
+        options = ctl_json(new, "room", *command)["options"]
+        return {name for name in ("nonAnonymous", "membersOnly") if options.get(name)}
+
+    with contextlib.closing(Server()) as new:
+        new.start().add_users("alice")
+        new.ctl("team", "join", "sales", "alice")
         expect(room("add", "plain", "alice") == {"nonAnonymous"})
         expect(room("add", "team", "alice", "--team", "sales") == {"nonAnonymous", "membersOnly"})
         expect(room("add", "open", "alice", "--team", "sales", "--members-only=false")
                == {"nonAnonymous"})
-
-
-@case
-def recommend_secure_applies_both_tables_and_keeps_longer_minimums():
-    def values(heading):
-        page = manual.section(f"start/install.md#{heading}")
-        return dict(re.findall(r"^\| `(\S+)` \| `(\S+)` \|", page, re.MULTILINE))
-
-    with contextlib.closing(Server()) as old:
-        def recommend(*options):
-            changes = ctl_json(old, "setting", "recommend", "--secure", *options)["changes"]
-            return sorted((change["name"], change["to"]) for change in changes)
-
-        old.start_blank()
-        old.ctl("cluster", "init", "--domain", DOMAIN)
-        old.ctl("setting", "set", "password.length_min", 12)
-        old.ctl("setting", "set", "password.admin_length_min", 9)
-        wanted = values("Secure values") | values("Recommended values")
-        del wanted["password.length_min"]
-        expect(recommend("--dry-run") == sorted(wanted.items()) == recommend(), wanted)
-        expect(not recommend())
-        expect(old.ctl("setting", "get", "password.length_min").stdout == "12\n")
-        found = ctl_json(old, "check", "passwords", "security", "recommended")["findings"]
-        expect([f["id"] for f in found if f["isNote"]] == ["security.sip"], found)
-
-
-@case
-def the_fixture_lacks_only_the_password_rules():
-    with contextlib.closing(Server()) as new:
-        changes = ctl_json(new.start(), "setting", "recommend", "--secure", "--dry-run")["changes"]
-    expect({change["name"].partition(".")[0] for change in changes} == {"password"}, changes)
+        noted = [f["seen"] for f in ctl_json(new, "check", "rooms")["findings"] if f["isNote"]]
+        expect(len(noted) == 1 and noted[0].endswith(f"history: open@conference.{DOMAIN}"), noted)
 
 
 @case
@@ -272,8 +272,9 @@ def a_looping_sender_is_bounded():
                        json={"user": user, "text": "alert"})
 
     node().ctl("setting", "set", "inbox.max", "4")
-    expect(all(send(other, "carol").ok for _ in range(4)), "a limit is on by default")
-    node().ctl("setting", "set", "messages.sender_per_minute", "600")
+    node().ctl("setting", "set", "messages.sender_per_minute", "0")
+    expect(all(send(other, "carol").ok for _ in range(4)), "the limit is still on")
+    node().ctl("setting", "set", "messages.sender_per_minute", "--default")
     answers = [send(other, "bob") for _ in range(4)]
     expect([a.ok for a in answers] == [True, True, False, False] and "half" in answers[2].text)
     alice = signed_in(node(), "alice")

@@ -481,7 +481,7 @@ def password_change_closes_streams():
     a, = people("alice")
     live, detached = online(a, "desk"), online(a, "phone", acks="resume")
     detached.cut()
-    server().ctl("user", "passwd", a, "--password-stdin", stdin="another\n")
+    server().ctl("user", "passwd", a, "--password-stdin", stdin="quite another\n")
     expect(stream_error(live) == "not-authorized", "the live stream")
     again = Wire(server(), True)
     again.login(a, "another")

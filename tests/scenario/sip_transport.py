@@ -11,7 +11,7 @@ import cases
 from cases import case, expect, wait_for
 from dnsmasq import Dnsmasq
 from provisioning import findings
-from server import DOMAIN, Server, make_authority, make_certificate
+from server import DOMAIN, PASSWORD, Server, make_authority, make_certificate
 from sip import LIMIT_S, PIDF, Agent, param, pidf, uri
 from sip_site import metric, records, setting, sip_users, trunk
 
@@ -207,7 +207,7 @@ def digest():
     elsewhere.challenge, elsewhere.nonce_count = alice.challenge, 50
     expect(elsewhere.exchange(publication(elsewhere)).status == 401, "a nonce of another address")
     expect(alice.exchange(publication(alice, Authorization='Digest username="a')).status == 400)
-    Agent(node(), alice.user, password=f"secret-{alice.user}").register(status=401)
+    Agent(node(), alice.user, password=PASSWORD.format(alice.user)).register(status=401)
 
     with setting(node(), "sip.digest", "sha-256"):
         alice.register()

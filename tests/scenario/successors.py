@@ -30,6 +30,7 @@ from wire import CLIENT, can_sign_in, signed_in
 
 started = contextlib.ExitStack()
 
+AXL_SECRET = PASSWORD.format("axl")
 
 def start(server):
     return started.enter_context(contextlib.closing(server)).start()
@@ -63,7 +64,7 @@ def add_telephony(n1, t1):
         "--ca-certificate",
         n1.pki / "ca.pem",
     )
-    n1.ctl("telephony", "add", t1.name, "--address", t1.address, *login, stdin="secret-axl")
+    n1.ctl("telephony", "add", t1.name, "--address", t1.address, *login, stdin=AXL_SECRET)
 
 
 @functools.cache

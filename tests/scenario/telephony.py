@@ -34,6 +34,7 @@ from wire import can_sign_in, signed_in
 
 started = contextlib.ExitStack()
 
+AXL_SECRET = PASSWORD.format("axl")
 
 @functools.cache
 def site():
@@ -61,7 +62,7 @@ def add_user(node, name, *options):
     node.ctl("enduser", "add", name, *options, "--password-stdin", stdin=PASSWORD.format(name))
 
 
-def save(verb, *options, password="secret-axl"):
+def save(verb, *options, password=AXL_SECRET):
     """Adds or updates the entry t1; returns its status and reason."""
     central().ctl("telephony", verb, "t1", *options, "--axl-password-stdin", stdin=password)
     entry = ctl_json(central(), "telephony", "show", "t1")
@@ -112,7 +113,7 @@ def t4_save_and_synchronize():
             == "telephony cluster t1: Synchronized\n"
         )
         shown = central().ctl("telephony", "list", "-o", "json").stdout + central().log.read_text()
-        expect("secret-axl" not in shown)
+        expect(AXL_SECRET not in shown)
     expect(not token_works(central(), token), "the keys outlive their cluster")
 
 
@@ -123,15 +124,15 @@ def t4_three_statuses():
     with entry_for(remote.address):
         for options, password, status, words in (
             ((), "wrong", "Refused", "password is wrong"),
-            (("--axl-user", "app"), "secret-app", "Refused", "no AXL role"),
+            (("--axl-user", "app"), PASSWORD.format("app"), "Refused", "no AXL role"),
             (
                 ("--axl-user", "axl", "--port", free_port(remote.address)),
-                "secret-axl",
+                AXL_SECRET,
                 "Unreachable",
                 "connect",
             ),
-            (("--port", 6972), "secret-axl", "Not synchronized", "unsupported"),
-            (("--port", 8443, "--ca-certificate", ""), "secret-axl", "Unreachable", "not trusted"),
+            (("--port", 6972), AXL_SECRET, "Not synchronized", "unsupported"),
+            (("--port", 8443, "--ca-certificate", ""), AXL_SECRET, "Unreachable", "not trusted"),
         ):
             result = save("update", *options, password=password)
             expect(result[0] == status and words in result[1], options, result)
@@ -330,7 +331,7 @@ def t6_the_default_of_the_central_cluster_comes_last():
     add_app_user(remote, "writer", "axl")
     with entry_for(remote.address):
         expect(not ctl_json(central(), "telephony", "show", "t1")["getsProfile"], "read-only")
-        save("update", "--axl-user", "writer", password="secret-writer")
+        save("update", "--axl-user", "writer", password=PASSWORD.format("writer"))
         wait_for("central profile", lambda: ctl_json(remote, "centralprofile", "list")["objects"])
         expect(im_servers(remote, "erin") == [node.address for node in cluster.nodes])
         remote.ctl("profile", "update", "central", "--default", "false")

@@ -18,7 +18,7 @@ import epas
 import tokens
 from cases import case, expect
 from provisioning import SOAP_NS, Telephony, add_app_user, ctl_json
-from server import DOMAIN, Server, free_address, make_certificate
+from server import DOMAIN, PASSWORD, Server, free_address, make_certificate
 
 HOMED = ("gus", "hal", "twin", "ivy")
 NOT_FOUND = (
@@ -73,7 +73,7 @@ def add_cluster(node, name, address):
         node.pki / "ca.pem",
     )
     options = ("--address", address, "--uds-tokens", *login)
-    node.ctl("telephony", "add", name, *options, stdin="secret-axl")
+    node.ctl("telephony", "add", name, *options, stdin=PASSWORD.format("axl"))
 
 
 @functools.cache

@@ -89,7 +89,7 @@ def a_trial_of_0_5_0_is_upgraded_to_the_same_state():
         node.start()
         cluster.wait_well()
 
-    with contextlib.closing(Cluster(0, has_old_defaults=True)) as cluster:
+    with contextlib.closing(Cluster(0)) as cluster:
         nodes = [cluster.fresh() for _ in range(3)]
         first, new = nodes[0], nodes[0].build
         for node in nodes:
@@ -109,7 +109,7 @@ def a_trial_of_0_5_0_is_upgraded_to_the_same_state():
 
 def begin_trial(cluster, release):
     """Returns the only node, which defers the upgrade."""
-    node = cluster.fresh(has_old_defaults=True)
+    node = cluster.fresh()
     new, node.build = node.build, released_build(release)
     node.start().stop()
     node.build = new
@@ -137,10 +137,12 @@ def settings_without_effect_say_so():
     with contextlib.closing(Cluster(0)) as cluster:
         node = begin_trial(cluster, RELEASE_0_4_0)
         words = "has no effect until the upgrade is finished on n1"
+        says(node.ctl("setting", "get", "deletion.grace_days"), 0, "has its former default, 0")
         expect(not node.ctl("setting", "set", "deletion.grace_days", "0", "--yes").stderr)
-        for name, value in (("failover.hand_over_vote", "true"), ("deletion.grace_days", "7")):
-            says(node.ctl("setting", "set", name, value), 0, f"warning: {name} {words}")
-            expect(f"{name} {words}" in node.ctl("check", "recommended", may_fail=True).stdout)
+        says(node.ctl("setting", "set", "deletion.grace_days", "7"), 0, "warning", words)
+        expect(words in node.ctl("check", "recommended", may_fail=True).stdout)
+        says(node.ctl("setting", "set", "upload.private", "true", may_fail=True), REFUSED,
+             "needs the new version")
         expect("recommended.inactive" in findings(node, "recommended"))
         says(node.ctl("deleted", "list"), 0, "final in this cluster until the upgrade")
         says(node.ctl("deleted", "restore", "user", "ann", may_fail=True), REFUSED, words)

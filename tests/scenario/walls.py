@@ -425,7 +425,7 @@ def peers_enforce_a_wall_and_keep_a_moved_user_behind_it():
 
 @case
 def check_names_a_peer_of_release_0_5_0():
-    programs, old = released_build(RELEASE_0_5_0), RelayedServer(name="old", has_old_defaults=True)
+    programs, old = released_build(RELEASE_0_5_0), RelayedServer(name="old")
     old.build = programs
     with contextlib.closing(old), contextlib.closing(RelayedServer(name="new", pki=old.pki)) as new:
         peer(new.start(), old.start())

@@ -32,6 +32,7 @@ from server import DOMAIN, PASSWORD, Cluster
 from web_client import MARKUP, PIXEL
 from wire import CLIENT, signed_in
 
+AXL_SECRET = PASSWORD.format("axl")
 ERIN, FRANK, ALICE, BOB = (f"{name}@{DOMAIN}" for name in ("erin", "frank", "alice", "bob"))
 SHORT_WALK, LONG_ROUNDS = (3, 1), 12
 # From that message on, nothing more leaves on its connection.
@@ -74,7 +75,7 @@ def site():
     add_app_user(t1, "axl", "axl")
     login = ("--axl-user", "axl", "--axl-password-stdin", "--ca-certificate", n1.pki / "ca.pem")
     address = ("--address", t1.address)
-    n1.ctl("telephony", "add", "t1", *address, *login, "--phone-presence", stdin="secret-axl")
+    n1.ctl("telephony", "add", "t1", *address, *login, "--phone-presence", stdin=AXL_SECRET)
     cluster.wait_well()
     return types.SimpleNamespace(cluster=cluster, n1=n1, n2=n2, n3=n3, t1=t1)
 

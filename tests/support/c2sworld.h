@@ -22,7 +22,6 @@
 #include "node/auth/fast_token.h"
 #include "node/auth/register_limit.h"
 #include "node/xmpp/c2s/c2s.h"
-#include "node/xmpp/c2s/redirect_guard.h"
 #include "node/xmpp/core/xmpp_metrics.h"
 #include "node/xmpp/web/bosh.h"
 #include "proto/auth/verifier_record.h"
@@ -58,7 +57,6 @@ static struct fast_token *tokens;
 static struct auth_penalty *penalty;
 static struct redirect redirect; /* empty until a test adds nodes */
 static struct admission admission;
-static struct redirect_guard redirect_guard;
 static struct register_limit register_limit;
 static struct testcert certificate;
 static struct tls_context *tls, *listener_tls[C2S_LISTENER_COUNT];
@@ -150,7 +148,6 @@ static inline int c2s_setup(void **state)
                                                .metrics = &metrics},
                                    .admission = &admission,
                                    .redirect = &redirect,
-                                   .redirect_guard = &redirect_guard,
                                    .register_limit = &register_limit,
                                    .limits = limits};
     redirect = (struct redirect){.count = 0};

@@ -157,6 +157,7 @@ class NodeMachine(Machine):
                 mkdir -p root$place
                 mount -n --bind root$place $place
             done
+            mkdir -p /run/systemd/system
             systemd-sysusers - <presenced.sysusers
             systemd-tmpfiles --create - <presenced.tmpfiles""")
 

@@ -43,6 +43,18 @@ class Component:
         data, self.data = self.data, ""
         return data
 
+    def confirm(self, alice):
+        """Answers the server's pings until it has confirmed all that alice has caused so far."""
+        answer = f"<iq from='{GATEWAY}' to='{DOMAIN}' type='result' id='presenced-delivery'/>"
+        self.send(answer)  # an earlier read may have taken a ping
+        alice.message(f"fence@{GATEWAY}", "the fence")
+        data = self.until("the fence")
+        while "<ping" not in data.partition("the fence")[2]:
+            if "<ping" in data:
+                self.send(answer)
+            data = "the fence" + self.until("<ping")
+        self.send(answer)
+
     def connected(self):
         self.data = self.until("<handshake/>").partition("<handshake/>")[2]
         return self

@@ -10,6 +10,7 @@ from identity_model import HOMES, LOCAL_ADMINS, PEER_OF, TELEPHONY
 from jobs import document
 from peers import RelayedServer, peer, wait_drained
 from provisioning import Telephony, add_app_user
+from server import PASSWORD
 from wire import CLIENT, MAM, Wire
 
 LIMIT_S = 30
@@ -102,7 +103,7 @@ class Site(contextlib.ExitStack):
         node.ctl(
             *("telephony", "add", t1.name, "--address", t1.address, "--axl-user", "axl"),
             *("--axl-password-stdin", "--ca-certificate", node.pki / "ca.pem"),
-            stdin="secret-axl",
+            stdin=PASSWORD.format("axl"),
         )
         node.ctl("telephony", "sync", t1.name)
         tokens.wait_for_keys(node)

@@ -12,7 +12,7 @@ ROSTER = "{jabber:iq:roster}"
 STATE = "http://jabber.org/protocol/chatstates"
 ERROR = "{urn:ietf:params:xml:ns:xmpp-stanzas}"
 shared = []
-shared_settings = {}  # what a script changes of the manual's settings, before its first case
+shared_settings = {}  # what a script changes of the defaults, before its first case
 
 
 def server():

@@ -23,7 +23,7 @@ class Soap:
         return self.service[operation](_soapheaders={"session-key": key}, **arguments)
 
     def login(self, name, **secret):
-        return self.service.login(username=name, **secret)["session-key"]
+        return self.service.login(username=name, **secret).success["session-key"]
 
     def fetcher(self, key):
         return lambda number: {

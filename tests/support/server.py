@@ -16,15 +16,14 @@ import subprocess
 import tempfile
 import threading
 import time
+import zlib
 from pathlib import Path
 
-import manual_values
 from cases import Skip, TimedOut, at_end, expect, wait_ready
 from node_process import SANITIZER_CODES, SANITIZER_OPTIONS, NodeProcess
 
 ROOT = Path(__file__).resolve().parents[2]
 DOMAIN = "im.test"
-PASSWORD = "secret-{}"  # of user NAME
 START_LIMIT_S = 60
 STOP_LIMIT_S = 60
 ADMIN_PORT = 9443
@@ -33,6 +32,16 @@ PORTS = (5222, 5223, 5443, ADMIN_PORT, 7500)
 WEB_PORTS = (8443, 6972)
 STARTING_REASONS = ("starting up", "waiting for the cluster's data", "no leader")
 unclosed = []  # every Server until its close()
+
+
+class Passwords:
+    @staticmethod
+    def format(name):
+        """The user's own password. It meets the default rules, also those for an administrator."""
+        return "Zq-" + zlib.crc32(str(name).encode()).to_bytes(4).hex("-") + "-Xw"
+
+
+PASSWORD = Passwords()
 
 
 def free_address():
@@ -76,12 +85,12 @@ class Server:
     (network.py) the node is in a namespace of it, else on loopback. With a clock it can be told
     another time than it is. With disk_mib its data is on a disk of that size.
 
-    A new cluster gets the manual's settings (manual_values.py), and `settings` replaces some of
-    them. With has_old_defaults it gets only `settings`, like a cluster that was upgraded."""
+    A new cluster has the defaults, except for `settings`."""
+
+    has_plain_sip = False  # see sip.py
 
     def __init__(self, preset="release", name="n1", pki=None, role="full", extra="",
-                 network=None, has_clock=False, disk_mib=0, passes_time=False, settings=None,
-                 has_old_defaults=False):
+                 network=None, has_clock=False, disk_mib=0, passes_time=False, settings=None):
         self.build = Path(os.environ.get("PRESENCED_BUILD", ROOT / "build" / preset))
         self.preset, self.name, self.role = preset, name, role
         self.folder = Path(tempfile.mkdtemp(prefix="presenced-"))
@@ -94,8 +103,10 @@ class Server:
         self.is_serving = False
         self.program = "presenced"
         self.is_formed = False
-        self.settings, self.has_old_defaults = settings or {}, has_old_defaults
+        self.settings = settings or {}
         self.environment = dict(SANITIZER_OPTIONS)
+        if self.has_plain_sip and "sip:" not in extra:
+            self.environment["PRESENCED_NODE_LISTENERS_SIP_ENABLED"] = "true"
         self.passed_s = 0
         if has_clock or passes_time:
             self.give_clock()
@@ -235,13 +246,9 @@ tls:
         """Creates a cluster on this running node, and gives it its first settings."""
         self.ctl("cluster", "init", "--domain", domain)
         self.is_formed = True
-        if values := self.first_settings():
+        if self.settings:
             self.insist("config", "apply", "-f", "-", "--yes",
-                        stdin=json.dumps({"settings": values}))
-
-    def first_settings(self):
-        manual = {} if self.has_old_defaults else manual_values.values_for(self.build)
-        return manual | self.settings
+                        stdin=json.dumps({"settings": self.settings}))
 
     def approves_subscriptions(self):
         """Whether the cluster approves a colleague's subscription request without asking."""
@@ -251,7 +258,7 @@ tls:
     def reset(self, *names):
         """Gives these settings the values that a new cluster of this node has."""
         for name in names:
-            self.insist("setting", "set", name, self.first_settings().get(name, "--default"))
+            self.insist("setting", "set", name, self.settings.get(name, "--default"), "--yes")
 
     def join(self, other):
         """Starts as a new node of another one's cluster, and waits until that node has its health
@@ -396,7 +403,7 @@ tls:
 
 @contextlib.contextmanager
 def old_default(nodes_of, *names):
-    """Decorates a case that needs the built-in default of these settings, not the manual's value.
+    """Decorates a case that needs these settings off, as they were by default in 0.6.0.
     nodes_of() returns a node, or one node of each cluster, or a Cluster."""
     found = nodes_of()
     if isinstance(found, Cluster):
@@ -404,7 +411,7 @@ def old_default(nodes_of, *names):
     nodes = [found] if isinstance(found, Server) else found
     for node in nodes:
         for name in names:
-            node.insist("setting", "set", name, "--default")
+            node.insist("setting", "set", name, "false", "--yes")
     try:
         yield
     finally:

@@ -19,7 +19,9 @@ import time
 from xml.sax.saxutils import escape
 
 from cases import expect
-from server import DOMAIN, free_address
+from server import DOMAIN, Server, free_address
+
+Server.has_plain_sip = True  # the nodes of a script with these agents listen on UDP and TCP
 
 LIMIT_S = 30
 PIDF = "application/pidf+xml"

@@ -175,15 +175,36 @@ static inline Store__Result store_init(struct store *s)
     return store_apply(s, STORE_COMMAND(CLUSTER_INIT, cluster_init, &c));
 }
 
-/* Announces the first node at the current command level, which enables every command. */
-static inline Store__Result store_upgrade(struct store *s)
+/* The first node starts with this command level. */
+static inline Store__Result store_announce(struct store *s, uint64_t epoch, uint32_t level)
 {
     Store__NodeUp up = STORE__NODE_UP__INIT;
     up.node_id = 1;
     up.node_name = store_text(s, "n1");
-    up.epoch = 1;
-    up.level = COMMAND_LEVEL;
+    up.epoch = epoch;
+    up.level = level;
     return store_apply(s, STORE_COMMAND(NODE_UP, node_up, &up));
+}
+
+/* Announces the first node at the current command level, which enables every command. */
+static inline Store__Result store_upgrade(struct store *s)
+{
+    return store_announce(s, 1, COMMAND_LEVEL);
+}
+
+static inline void store_set(struct store *s, const char *name, const char *value)
+{
+    Store__SettingSet c = STORE__SETTING_SET__INIT;
+    c.name = store_text(s, name);
+    c.value = store_text(s, value);
+    (void)store_apply(s, STORE_COMMAND(SETTING_SET, setting_set, &c));
+}
+
+/* Deletion is then final. A lower period would apply only after the default one. */
+static inline void store_upgrade_without_grace(struct store *s)
+{
+    store_set(s, "deletion.grace_days", "0");
+    (void)store_upgrade(s);
 }
 
 /* iterations 0: no password. */

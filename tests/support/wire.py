@@ -100,7 +100,7 @@ class Wire:
         return kind, element
 
     def confirms_delivery(self):
-        """Answers the ping of xmpp.client_ping if it is next, and takes it from the queue."""
+        """Answers the ping that follows a stored message if it is next, and takes it from the queue."""
         element = self.queue[0][1]
         if element is None or element.get("id") != "confirm-delivery":
             return False

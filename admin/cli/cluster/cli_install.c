@@ -3,16 +3,14 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <grp.h>
-#include <limits.h>
 #include <netdb.h>
 #include <openssl/x509v3.h>
 #include <pwd.h>
 #include <stdio.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
+#include "admin/cli/cluster/cli_service.h"
 #include "admin/cli/core/cli_client.h"
 #include "admin/cli/core/cli_output.h"
 #include "base/net/tls_pem.h"
@@ -144,11 +142,14 @@ int cli_install_check(struct cli_install *node)
 
 /* ---- Files ------------------------------------------------------------------------------ */
 
-/* has_address: as earlier releases wrote it, with the IP address for the console. */
-static void install_node_file(const struct cli_install *node, bool has_address,
+/* former: the present file, or "". Where an earlier release wrote it differently, so does this.
+ */
+static void install_node_file(const struct cli_install *node, const char *former,
                               struct strbuf *out)
 {
     const char *owner = node->shares_cert ? node->beside : node->name;
+    const bool has_address = strstr(former, "admin: {address") != NULL;
+    const bool names_sip = !former[0] || strstr(former, "sip:") || !node->is_secure;
 
     strbuf_printf(out, "# All keys: presenced.yaml(5).\nname: \"%s\"\n%s%s", node->name,
                   node->is_witness ? "role: witness\n" : "",
@@ -175,7 +176,7 @@ static void install_node_file(const struct cli_install *node, bool has_address,
     /* A central node's web listener serves the public URL too. */
     const bool has_public_web =
         node->public_port && (node->is_telephony || node->public_port != INSTALL_WEB_PORT);
-    if (!node->is_console_local || node->is_secure || has_public_web)
+    if (!node->is_console_local || names_sip || has_public_web)
         strbuf_add_text(out, "listeners:\n");
     if (has_public_web)
         strbuf_printf(out, "  public_web: {enabled: true, port: %u}\n", node->public_port);
@@ -183,8 +184,8 @@ static void install_node_file(const struct cli_install *node, bool has_address,
         strbuf_printf(out, "  admin: {address: \"%s\"}\n", node->address);
     else if (!node->is_console_local)
         strbuf_add_text(out, "  admin: {public: true}\n");
-    if (node->is_secure)
-        strbuf_add_text(out, "  sip: {enabled: false}\n");
+    if (names_sip)
+        strbuf_printf(out, "  sip: {enabled: %s}\n", node->is_secure ? "false" : "true");
 }
 
 /* Returns false with errno set. */
@@ -232,48 +233,6 @@ static bool install_copy(const char *from, const char *to, gid_t group)
     return install_write(to, strbuf_span(&content), group, is_secret ? 0640 : 0644);
 }
 
-/* ---- Programs --------------------------------------------------------------------------- */
-
-/* Runs a program, as `user` unless that is NULL, with its output on standard error. */
-static bool install_execute(const char *const *argv, const struct passwd *user)
-{
-    int status = 0;
-    (void)fflush(NULL);
-    const pid_t child = fork();
-    if (child == 0) {
-        if (dup2(STDERR_FILENO, STDOUT_FILENO) >= 0 &&
-            (!user || (initgroups(user->pw_name, user->pw_gid) == 0 &&
-                       setgid(user->pw_gid) == 0 && setuid(user->pw_uid) == 0)))
-            (void)execvp(argv[0], UNCONST(argv));
-        cli_output_error(NULL, "cannot run %s: %s", argv[0], strerror(errno));
-        _exit(1);
-    }
-    return child > 0 && waitpid(child, &status, 0) == child && status == 0;
-}
-
-/* Uses the server that was installed beside this program. */
-static bool install_check_file(const char *file, const struct passwd *user)
-{
-    CLEANUP(strbuf_done) struct strbuf program = {0};
-    char self[PATH_MAX] = "";
-    const char *slash =
-        readlink("/proc/self/exe", self, sizeof(self) - 1) > 0 ? strrchr(self, '/') : NULL;
-    strbuf_printf(&program, "%.*spresenced", slash ? (int)(slash - self) + 1 : 0, self);
-    return install_execute((const char *[]){program.data, "--check-config", file, NULL}, user);
-}
-
-static int install_start(const struct cli_install *node)
-{
-    CLEANUP(strbuf_done) struct strbuf unit = {0}, hint = {0};
-    strbuf_printf(&unit, "presenced@%s", node->name);
-    if (install_execute(
-            (const char *[]){"systemctl", "--quiet", "enable", "--now", unit.data, NULL}, NULL))
-        return CLI_EXIT_OK;
-    strbuf_printf(&hint, "journalctl -u %s; then repeat this command", unit.data);
-    cli_output_error(hint.data, "%s did not start", unit.data);
-    return CLI_EXIT_REFUSED;
-}
-
 int cli_install_run(const struct cli_install *node)
 {
     CLEANUP(strbuf_done) struct strbuf text = {0}, former = {0};
@@ -281,14 +240,17 @@ int cli_install_run(const struct cli_install *node)
     const struct passwd *user = getpwnam(INSTALL_USER);
 
     if (!user) {
-        cli_output_error("systemd-sysusers; systemd-tmpfiles --create presenced.conf",
+        cli_output_error(cli_service_has_systemd()
+                             ? "systemd-sysusers; systemd-tmpfiles --create presenced.conf"
+                             : "useradd --system --user-group " INSTALL_USER,
                          "there is no user " INSTALL_USER);
         return CLI_EXIT_REFUSED;
     }
+    if (!cli_service_has_systemd() && !cli_service_make_folders(node, user))
+        return CLI_EXIT_REFUSED;
     const bool is_new =
         !install_read(install_path(file, node->name, ".yaml"), &former) && errno == ENOENT;
-    install_node_file(node, !is_new && strstr(strbuf_span(&former).ptr, "admin: {address"),
-                      &text);
+    install_node_file(node, former.size ? former.data : "", &text);
     if (!is_new && !span_equal(strbuf_span(&text), strbuf_span(&former))) {
         cli_output_error("edit that file and restart the node, or remove it",
                          "%s exists and has other settings", file);
@@ -299,8 +261,8 @@ int cli_install_run(const struct cli_install *node)
     if ((node->shares_cert || (install_copy(node->key_file, key, user->pw_gid) &&
                                install_copy(node->cert_file, cert, user->pw_gid))) &&
         install_write(file, strbuf_span(&text), user->pw_gid, 0644) &&
-        install_check_file(file, user))
-        return install_start(node);
+        cli_service_check_file(file, user))
+        return cli_service_start(node, file, user);
     if (is_new)
         (void)unlink(file);
     if (!had_cert)

@@ -28,9 +28,9 @@ int cli_install_check(struct cli_install *node);
 /* Whether the certificate, which has passed that check, covers a host name or IP address. */
 bool cli_install_covers(const struct cli_install *node, const char *host);
 
-/* Writes the node file, the certificate and the key, has presenced check them, and enables and
- * starts the unit. Another node file of the same name is refused. If the check fails, a new
- * node's files are removed again. */
+/* Writes the node file, the certificate and the key, has presenced check them, and starts the
+ * node (cli_service.h). Another node file of the same name is refused. If the check fails, a
+ * new node's files are removed again. */
 int cli_install_run(const struct cli_install *node);
 
 /* The path of the node's admin socket. */

@@ -14,9 +14,10 @@
 #include "presenced/admin/v1/admin.rpc.h"
 #include "proto/auth/address.h"
 #include "proto/auth/saslprep.h"
+#include "proto/config/setting_history.h"
 #include "proto/http/url_place.h"
+#include "proto/rpc/object/object_value.h"
 #include "proto/rpc/rpc_status.h"
-#include "proto/rpc/setup_values.h"
 
 #define SETUP_LABEL "abcdefghijklmnopqrstuvwxyz0123456789-"
 
@@ -26,9 +27,11 @@ struct setup {
     struct cli_command *command;
     struct cli_install node;
     const char *admin, *join;
-    bool is_empty;   /* the node is prepared for a restore */
-    bool is_running; /* something else has configured and started the node */
-    bool has_users;  /* with is_running: the cluster is in use, and stays as it is */
+    bool is_recommended; /* otherwise the cluster starts with the defaults that an upgrade keeps
+                          */
+    bool is_empty;       /* the node is prepared for a restore */
+    bool is_running;     /* something else has configured and started the node */
+    bool has_users;      /* with is_running: the cluster is in use, and stays as it is */
     char host[SETUP_HOST_MAX + 1], name[SETUP_NAME_SIZE];
     struct address_part domain;
     struct strbuf public_url;       /* empty: none */
@@ -66,7 +69,8 @@ static const char *setup_find_conflict(const struct setup *s)
 {
     const struct cli_command *command = s->command;
 
-    if (s->is_running && (!command->domain || !s->admin || s->node.site || s->node.listen))
+    if (s->is_running &&
+        (!command->domain || !s->admin || s->node.site || s->node.listen || !s->node.is_secure))
         return "--running needs --domain and --admin, and changes no node file";
     if (s->is_empty && (s->join || command->domain || s->admin))
         return "a node that is restored gets its domain and its users from the backup";
@@ -97,11 +101,24 @@ static bool setup_read_public_url(struct setup *s)
     return true;
 }
 
+/* An option that is true by default. Returns 1, 0, or -1 for another word. */
+static int setup_read_switch(const struct cli_command *command, const char *name)
+{
+    const char *value = cli_command_flag(command, name);
+
+    return value ? object_value_boolean(span_text(value)) : 1;
+}
+
 static const char *setup_read_options(struct setup *s)
 {
     const struct cli_command *command = s->command;
     struct span domain;
 
+    const int is_secure = setup_read_switch(command, "secure");
+    const int is_recommended = setup_read_switch(command, "recommended");
+    if (is_secure < 0 || is_recommended < 0)
+        return is_secure < 0 ? "--secure is true or false" : "--recommended is true or false";
+    s->is_recommended = is_recommended == 1;
     s->admin = cli_command_flag(command, "admin");
     s->join = cli_command_flag(command, "join");
     s->is_empty = cli_command_flag(command, "for-restore") != NULL;
@@ -117,7 +134,7 @@ static const char *setup_read_options(struct setup *s)
         .is_witness = cli_command_flag(command, "witness") != NULL,
         .is_telephony = cli_command_flag(command, "telephony") != NULL,
         .defers_upgrade = cli_command_flag(command, "defer-upgrade") != NULL,
-        .is_secure = cli_command_flag(command, "secure") != NULL,
+        .is_secure = is_secure == 1,
         .is_console_local = cli_command_flag(command, "local-console") != NULL};
     if (s->node.site &&
         (strlen(s->node.site) >= SETUP_NAME_SIZE ||
@@ -194,18 +211,28 @@ static int setup_call(const struct setup *s, const struct rpc_signature *method,
     return CLI_EXIT_REFUSED;
 }
 
-/* The cluster applies password.admin_length_min only to an account that has a role already. */
-static bool setup_has_short_password(const struct setup *s)
+/* The cluster applies password.admin_length_min only to an account that has a role already.
+ * Returns an exit code. */
+static int setup_check_password(const struct setup *s)
 {
+    Admin__GetSettingRequest request = ADMIN__GET_SETTING_REQUEST__INIT;
     struct saslprep_text prepared;
+    int exit_code = CLI_EXIT_OK;
     size_t length = 0;
 
-    if (saslprep_apply(span_text(s->secret), &prepared) < 0)
-        return false; /* the cluster names the fault */
+    request.name = UNCONST("password.admin_length_min");
+    CLEANUP(cli_command_release)
+    Admin__Setting *least = CLI_CALL(s->command, SettingService_Get, &request, &exit_code);
+    if (!least || saslprep_apply(span_text(s->secret), &prepared) < 0)
+        return exit_code; /* the cluster names the password's fault */
     for (size_t i = 0; i < prepared.size; i++)
         length += ((unsigned char)prepared.bytes[i] & 0xc0U) != 0x80U;
     explicit_bzero(&prepared, sizeof(prepared));
-    return length < strtoul(SETUP_VALUES_ADMIN_LENGTH, NULL, 10);
+    if (length >= strtoul(least->value, NULL, 10))
+        return CLI_EXIT_OK;
+    cli_output_error("repeat this command with another password",
+                     "the password must have at least %s characters", least->value);
+    return CLI_EXIT_REFUSED;
 }
 
 /* An earlier run may have created the user. */
@@ -222,13 +249,9 @@ static int setup_add_user(struct setup *s)
         (void)printf("%s exists already, and keeps its password\n", s->admin);
         return CLI_EXIT_OK;
     }
-    if (s->node.is_secure && setup_has_short_password(s)) {
-        cli_output_error("repeat this command with another password",
-                         "the password must have at least " SETUP_VALUES_ADMIN_LENGTH
-                         " characters");
-        return CLI_EXIT_REFUSED;
-    }
-    return setup_call(s, CLI_REQUEST(UserService_Create, &user));
+    const int exit_code = setup_check_password(s);
+    return exit_code != CLI_EXIT_OK ? exit_code
+                                    : setup_call(s, CLI_REQUEST(UserService_Create, &user));
 }
 
 static int setup_add_admin(struct setup *s)
@@ -266,19 +289,6 @@ static int setup_set(const struct setup *s, const char *name, const char *value)
     request.name = UNCONST(name);
     request.value = UNCONST(value);
     return setup_call(s, CLI_REQUEST(SettingService_Set, &request));
-}
-
-/* A repeated setup keeps what an administrator has set since the first. */
-static int setup_apply_values(const struct setup *s,
-                              const struct setup_value *(*value_at)(size_t n))
-{
-    const struct setup_value *row = NULL;
-    int exit_code = CLI_EXIT_OK;
-
-    for (size_t n = 0; exit_code == CLI_EXIT_OK && (row = value_at(n)); n++)
-        if (!setup_is_set(s, row->setting))
-            exit_code = setup_set(s, row->setting, row->value);
-    return exit_code;
 }
 
 /* Links to uploaded files name the public URL or upload.DOMAIN, which any node serves. If the
@@ -319,19 +329,20 @@ static int setup_find_users(const struct setup *s, bool *ret_has_users)
     return CLI_EXIT_OK;
 }
 
-/* A later release has more values, which a repeated setup must not give a cluster in use. */
-static int setup_recommend(const struct setup *s)
+/* A repeated setup keeps what an administrator has set since the first. */
+static int setup_set_former_defaults(const struct setup *s)
 {
     bool has_users = false;
-    const int exit_code = setup_find_users(s, &has_users);
+    int exit_code = setup_find_users(s, &has_users);
 
-    if (exit_code != CLI_EXIT_OK)
-        return exit_code;
-    if (!has_users)
-        return setup_apply_values(s, setup_values_recommended);
-    (void)printf("the cluster has users, so --recommended changes nothing; "
-                 "see presencectl setting recommend\n");
-    return CLI_EXIT_OK;
+    if (has_users)
+        (void)printf("the cluster has users, so --recommended=false changes nothing\n");
+    for (size_t n = 0; !has_users && exit_code == CLI_EXIT_OK && setting_history_at(n); n++) {
+        const struct setting_history *row = setting_history_at(n);
+        if (row->change == SETTING_HISTORY_KEPT && !setup_is_set(s, row->name))
+            exit_code = setup_set(s, row->name, row->former);
+    }
+    return exit_code;
 }
 
 static int setup_enter_cluster(struct setup *s)
@@ -369,10 +380,8 @@ static int setup_enter_cluster(struct setup *s)
         if (exit_code == CLI_EXIT_OK)
             exit_code = setup_set_urls(s);
     }
-    if (exit_code == CLI_EXIT_OK && !s->join && s->node.is_secure)
-        exit_code = setup_apply_values(s, setup_values_secure);
-    if (exit_code == CLI_EXIT_OK && !s->join && cli_command_flag(command, "recommended"))
-        exit_code = setup_recommend(s);
+    if (exit_code == CLI_EXIT_OK && !s->join && !s->is_recommended)
+        exit_code = setup_set_former_defaults(s);
     return exit_code != CLI_EXIT_OK || s->join ? exit_code : setup_add_admin(s);
 }
 
@@ -502,8 +511,11 @@ static const struct cli_flag setup_flags[] = {
     {"defer-upgrade", NULL, "With --join: keep the command level of a trial upgrade.", NULL},
     {"for-restore", NULL, "Leave the node empty, for cluster restore.", NULL},
     {"running", NULL, "The node runs already; set up its cluster unless that has users.", NULL},
-    {"secure", NULL, "No SIP without TLS; a new cluster also gets the safe settings.", NULL},
-    {"recommended", NULL, "A new cluster gets the recommended settings.", NULL},
+    {"secure", CLI_FLAG_BOOLEAN, "With false, the node also accepts SIP without TLS.", NULL},
+    {"recommended", CLI_FLAG_BOOLEAN,
+     "With false, a new cluster has no automatic contacts or temporary presence, and anonymous "
+     "rooms.",
+     NULL},
     {"public-url", "URL", "Listen on this URL's port; with --domain, also set web.public_url.",
      NULL},
     {"name", "NAME", "The node's name; default: the first label of HOST.", NULL},

@@ -13,6 +13,7 @@
 #include "presenced/admin/v1/admin.rpc.h"
 #include "presenced/admin/v1/ldap.rpc.h"
 #include "presenced/admin/v1/object.pb-c.h"
+#include "proto/config/setting_history.h"
 #include "proto/rpc/object/object_rules.h"
 
 enum { CLI_APPLY_DEPTH_MAX = 8, CLI_APPLY_START_POLLS = 300, CLI_APPLY_POLL_US = 100000 };
@@ -67,6 +68,14 @@ static void cli_apply_add(struct cli_apply *a, struct config_file_item *item, bo
     strbuf_add(&a->steps, span_of(&step, sizeof(step)));
 }
 
+/* An upgrade stores these values, so a file from before it lacks them. Pruning them would show
+ * users more than that file did. */
+static bool cli_apply_is_kept_default(const struct config_file_item *item)
+{
+    const struct setting_history *row = item->value ? setting_history_find(item->name) : NULL;
+    return row && row->change == SETTING_HISTORY_KEPT && strcmp(item->value, row->former) == 0;
+}
+
 static int cli_apply_add_removals(struct cli_apply *a,
                                   const struct config_file_section *section)
 {
@@ -84,7 +93,8 @@ static int cli_apply_add_removals(struct cli_apply *a,
         hashmap_set(&wanted, span_text(object_rules_fold(span_text(item->name), c->arena)),
                     item);
     for (struct config_file_item *item = now.items; item; item = item->next)
-        if (!hashmap_find(&wanted,
+        if (!cli_apply_is_kept_default(item) &&
+            !hashmap_find(&wanted,
                           span_text(object_rules_fold(span_text(item->name), c->arena))) &&
             !(item->former_name && hashmap_find(&wanted, span_text(item->former_name))))
             cli_apply_add(a, item, true);

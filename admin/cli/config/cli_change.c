@@ -9,6 +9,7 @@
 #include "base/util/cleanup.h"
 #include "presenced/admin/v1/admin.rpc.h"
 #include "presenced/admin/v1/object.pb-c.h"
+#include "proto/config/setting_history.h"
 #include "proto/rpc/object/object_rules.h"
 #include "proto/rpc/rpc_notice.h"
 
@@ -128,6 +129,13 @@ static bool cli_change_setting(struct cli_change *c, const struct config_file_it
 {
     Admin__GetSettingRequest get = ADMIN__GET_SETTING_REQUEST__INIT;
     Admin__SetSettingRequest set = ADMIN__SET_SETTING_REQUEST__INIT;
+    const struct setting_history *retired = setting_history_retired(item->name);
+    if (retired && item->value && object_value_boolean(span_text(item->value)) == 0) {
+        if (c->is_dry) /* the first of the two passes */
+            cli_output_error(NULL, "warning: %s is retired, and always %s; otherwise %s",
+                             retired->name, retired->present, retired->risk);
+        return true;
+    }
     get.name = set.name = item->name;
     const Admin__Setting *now =
         CLI_CONFIG_CALL(c->command, SettingService_Get, &get, c->arena, &c->reply);

@@ -6,7 +6,8 @@
 
 #include "base/util/cleanup.h"
 #include "presenced/admin/v1/admin.rpc.h"
-#include "proto/rpc/setup_values.h"
+#include "proto/config/setting_history.h"
+#include "proto/rpc/check_family.h"
 
 static bool recommend_prints_text(const struct cli_command *command)
 {
@@ -14,52 +15,46 @@ static bool recommend_prints_text(const struct cli_command *command)
 }
 
 /* Returns an exit code. */
-static int recommend_set(struct cli_command *command, const struct setup_value *row)
+static int recommend_set(struct cli_command *command, const struct setting_history *row,
+                         const char *value, bool *ret_is_weaker)
 {
     Admin__SetSettingRequest request = ADMIN__SET_SETTING_REQUEST__INIT;
     int exit_code = CLI_EXIT_OK;
 
-    request.name = UNCONST(row->setting);
-    request.value = UNCONST(row->value);
+    request.name = UNCONST(row->name);
+    request.value = UNCONST(value);
     CLEANUP(cli_command_release)
     Admin__Setting *setting = CLI_CALL(command, SettingService_Set, &request, &exit_code);
+    *ret_is_weaker = setting && setting_history_is_weaker(row, setting->value);
     return setting ? CLI_EXIT_OK : exit_code;
-}
-
-static bool recommend_is_listed(const json_t *changes, const char *setting)
-{
-    for (size_t i = 0; i < json_array_size(changes); i++)
-        if (strcmp(json_string_value(json_object_get(json_array_get(changes, i), "name")),
-                   setting) == 0)
-            return true;
-    return false;
 }
 
 /* If the setting has a weaker value, changes it and adds it to changes. Returns an exit code.
  */
-static int recommend_apply(struct cli_command *command, const struct setup_value *row,
+static int recommend_apply(struct cli_command *command, const struct setting_history *row,
                            json_t *changes)
 {
     const bool is_dry_run = cli_command_flag(command, "dry-run") != NULL;
     Admin__GetSettingRequest request = ADMIN__GET_SETTING_REQUEST__INIT;
     int exit_code = CLI_EXIT_OK;
 
-    if (recommend_is_listed(changes, row->setting)) /* it is both recommended and secure */
-        return CLI_EXIT_OK;
-    request.name = UNCONST(row->setting);
+    request.name = UNCONST(row->name);
     CLEANUP(cli_command_release)
     Admin__Setting *former = CLI_CALL(command, SettingService_Get, &request, &exit_code);
-    if (!former || setup_values_is_met(row, former->value))
+    if (!former || !setting_history_is_weaker(row, former->value))
         return exit_code;
+    bool is_weaker = false;
     if (!is_dry_run)
-        exit_code = recommend_set(command, row);
+        exit_code = recommend_set(command, row, "", &is_weaker);
+    if (is_weaker) /* until an upgrade is finished, the default is the former one */
+        exit_code = recommend_set(command, row, row->present, &is_weaker);
     if (exit_code != CLI_EXIT_OK)
         return exit_code;
-    (void)json_array_append_new(changes, json_pack("{ssssss}", "name", row->setting, "from",
-                                                   former->value, "to", row->value));
+    (void)json_array_append_new(changes, json_pack("{ssssss}", "name", row->name, "from",
+                                                   former->value, "to", row->present));
     if (recommend_prints_text(command))
-        cli_output_line("%s %s from %s to %s", row->setting,
-                        is_dry_run ? "would change" : "changed", former->value, row->value);
+        cli_output_line("%s %s from %s to %s", row->name,
+                        is_dry_run ? "would change" : "changed", former->value, row->present);
     return CLI_EXIT_OK;
 }
 
@@ -69,10 +64,12 @@ static int recommend_run(struct cli_command *command)
     json_t *changes = json_array();
     int exit_code = CLI_EXIT_OK;
 
-    for (size_t n = 0; exit_code == CLI_EXIT_OK && setup_values_recommended(n); n++)
-        exit_code = recommend_apply(command, setup_values_recommended(n), changes);
-    for (size_t n = 0; is_secure && exit_code == CLI_EXIT_OK && setup_values_secure(n); n++)
-        exit_code = recommend_apply(command, setup_values_secure(n), changes);
+    for (size_t n = 0; exit_code == CLI_EXIT_OK && setting_history_at(n); n++) {
+        const struct setting_history *row = setting_history_at(n);
+        if (is_secure ? row->finding != NULL
+                      : setting_history_is_of(row, CHECK_FAMILY_RECOMMENDED))
+            exit_code = recommend_apply(command, row, changes);
+    }
     if (exit_code == CLI_EXIT_OK && !recommend_prints_text(command))
         cli_output_json(json_pack("{sO}", "changes", changes), command->format);
     else if (exit_code == CLI_EXIT_OK && json_array_size(changes) == 0)
@@ -83,14 +80,14 @@ static int recommend_run(struct cli_command *command)
 }
 
 static const struct cli_flag recommend_flags[] = {
-    {"secure", NULL, "Also apply the settings of setup --secure.", NULL},
+    {"secure", NULL, "Also reset what check passwords and check security note.", NULL},
     {"dry-run", NULL, "List the differences; change nothing.", NULL},
     {0},
 };
 
 static const struct cli_verb recommend_verb_rows[] = {
     {"setting", "recommend", "[--secure] [--dry-run]",
-     "Apply the values of setup --recommended.", 0, 0, 0, .run = recommend_run,
+     "Reset what check recommended notes to the defaults.", 0, 0, 0, .run = recommend_run,
      .flags = recommend_flags},
 };
 

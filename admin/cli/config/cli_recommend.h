@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* `setting recommend`: gives an existing cluster the values of setup_values.h. */
+/* `setting recommend`: resets the values that are weaker than their defaults
+ * (setting_history.h). */
 #pragma once
 
 #include "admin/cli/core/cli_command.h"

@@ -7,7 +7,6 @@
 #include "base/util/cleanup.h"
 #include "presenced/admin/v1/admin.rpc.h"
 #include "proto/rpc/check_family.h"
-#include "proto/rpc/setup_values.h"
 
 #define PASS ADMIN__FINDING__STATE__PASS
 #define WARN ADMIN__FINDING__STATE__WARN
@@ -85,7 +84,7 @@ static int cli_check_run(struct cli_command *command)
         counts[(unsigned)answer->findings[i]->state & 3]++;
         const char *family = answer->findings[i]->family;
         note_count += answer->findings[i]->is_note &&
-                      strcmp(family, SETUP_VALUES_RECOMMENDED_FAMILY) != 0 &&
+                      strcmp(family, CHECK_FAMILY_RECOMMENDED) != 0 &&
                       strcmp(family, CHECK_FAMILY_ROOMS) != 0 &&
                       strcmp(family, CHECK_FAMILY_DEPLOYMENT) != 0;
     }

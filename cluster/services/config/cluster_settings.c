@@ -1,9 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/services/config/cluster_settings.h"
 
+#include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
+#include "proto/config/setting_history.h"
 #include "replication/read/read.h"
+#include "replication/read/read_defaults.h"
 #include "replication/state/statedb_memo.h"
 
 static const char *const unscanned_choices[] = {"refuse", "accept", NULL};
@@ -59,12 +62,6 @@ static const struct settings_key keys[] = {
                  "1000000",
                  "Stanzas queued for a client that does not read: presence, IQ results, "
                  "events. Messages wait in the inbox."),
-    SETTINGS_BOOL(struct cluster_settings, pings_clients, "xmpp.client_ping", "false",
-                  "Whether a message that is not archived is kept until a client without "
-                  "stream management has answered a later ping."),
-    SETTINGS_BOOL(struct cluster_settings, pings_components, "xmpp.component_ping", "false",
-                  "Whether stored messages for an external component are kept until it has "
-                  "answered a later ping."),
     SETTINGS_SIZE(struct cluster_settings, component_rate, "xmpp.component_rate", "1MiB",
                   "1KiB", "128MiB",
                   "Sustained bytes per second from one external component; above it, reading "
@@ -89,14 +86,11 @@ static const struct settings_key keys[] = {
                  "100", "Share of the capacity above which the capacity alarm is raised."),
     SETTINGS_U32(struct cluster_settings, roster_max, "roster.max", "2000", "1", "100000",
                  "Maximum contacts per user."),
-    SETTINGS_BOOL(struct cluster_settings, roster_auto_accept, "roster.auto_accept", "false",
+    SETTINGS_BOOL(struct cluster_settings, roster_auto_accept, "roster.auto_accept", "true",
                   "Whether presence subscriptions are approved automatically."),
     SETTINGS_BOOL(struct cluster_settings, shows_offline_phone, "presence.show_offline_phones",
                   "false", "Whether phone presence is shown while the user is signed out."),
-    SETTINGS_BOOL(struct cluster_settings, shows_out_of_office, "presence.show_out_of_office",
-                  "false", "Whether a calendar's out-of-office time shows the user as away."),
-    SETTINGS_BOOL(struct cluster_settings, has_temporary_presence, "presence.temporary",
-                  "false",
+    SETTINGS_BOOL(struct cluster_settings, has_temporary_presence, "presence.temporary", "true",
                   "Whether clients can watch users who are not contacts, for a limited time."),
     SETTINGS_U32(struct cluster_settings, temporary_max, "presence.temporary_max", "200", "1",
                  "500", "Maximum temporary presence subscriptions per user."),
@@ -162,7 +156,7 @@ static const struct settings_key keys[] = {
                   "rooms.default_moderated", "false",
                   "Whether non-members need a moderator's permission to write in a new room."),
     SETTINGS_BOOL(struct cluster_settings, room_defaults.is_non_anonymous,
-                  "rooms.default_non_anonymous", "false",
+                  "rooms.default_non_anonymous", "true",
                   "Whether all occupants of a new room see each other's addresses."),
     SETTINGS_BOOL(struct cluster_settings, room_defaults.is_archived, "rooms.default_archived",
                   "true", "Whether a new room's messages are archived."),
@@ -184,37 +178,23 @@ static const struct settings_key keys[] = {
                  "notices or read markers; 0: never."),
     SETTINGS_TEXT(struct cluster_settings, room_defaults.language, "rooms.default_language", "",
                   "The language of a new room, such as en."),
-    SETTINGS_BOOL(struct cluster_settings, opens_unconfigured_rooms, "rooms.open_unconfigured",
-                  "false",
-                  "Whether a new room is unlocked and made persistent when its owner writes or "
-                  "invites without configuring it, as Dino does."),
-    SETTINGS_BOOL(struct cluster_settings, has_team_members_only, "rooms.team_members_only",
-                  "false",
-                  "Whether a room that is created with a team is members-only by default."),
-    SETTINGS_BOOL(struct cluster_settings, refuses_connections, "failover.refuse_connections",
-                  "false",
-                  "Whether a drained or impaired node refuses clients while another serves."),
     SETTINGS_BOOL(struct cluster_settings, names_nodes, "failover.name_nodes", "true",
                   "Whether XMPP clients are told other nodes' names. Turn it off if they reach "
                   "only a load balancer."),
-    SETTINGS_BOOL(struct cluster_settings, hands_over_vote, "failover.hand_over_vote", "false",
-                  "Whether a pair's node hands its vote to its partner before it stops."),
     SETTINGS_SIZE(struct cluster_settings, upload_max, "upload.max", "50MiB", "0", "10GiB",
                   "Maximum size of an uploaded file; 0 disables uploads."),
     SETTINGS_SIZE(struct cluster_settings, upload_day_max, "upload.day_max", "1GiB", "0",
                   "1024GiB", "Maximum bytes that one user may upload per day (UTC)."),
-    SETTINGS_U32(struct cluster_settings, upload_keep_days, "upload.keep_days", "30", "0",
-                 "36500", "Days an uploaded file is kept; 0 keeps it forever."),
+    SETTINGS_U32(struct cluster_settings, upload_keep_days, "upload.keep_days", "0", "0",
+                 "36500",
+                 "Days an uploaded file is kept at most. With 0 it lasts as long as its "
+                 "message, or for archive.days if no archived message links it."),
     SETTINGS_TEXT(struct cluster_settings, upload_url, "upload.url", "",
                   "Base URL of a reverse proxy that forwards /upload/, if clients do not use "
                   "web.public_url or https://upload.DOMAIN:5443."),
     SETTINGS_BOOL(struct cluster_settings, has_node_links, "upload.node_links", "false",
                   "Whether file links name the sender's node in place of upload.DOMAIN. "
                   "upload.url and web.public_url take precedence."),
-    SETTINGS_BOOL(struct cluster_settings, files_follow_message, "upload.follow_message",
-                  "false",
-                  "Whether a file goes when its uploader's first message that links it is "
-                  "retracted, moderated, purged or expired."),
     SETTINGS_BOOL(struct cluster_settings, has_private_files, "upload.private", "false",
                   "Whether a download needs a login."),
     SETTINGS_BOOL(struct cluster_settings, has_direct_transfers, "upload.direct_transfers",
@@ -252,16 +232,16 @@ static const struct settings_key keys[] = {
     SETTINGS_U32(struct cluster_settings, compliance_days, "compliance.days", "0", "0", "36500",
                  "Days the compliance record keeps what no hold covers; 0 keeps it forever."),
     SETTINGS_U32(
-        struct cluster_settings, grace_days, "deletion.grace_days", "0", "0", "365",
+        struct cluster_settings, grace_days, "deletion.grace_days", "7", "0", "365",
         "Days of running time for which what has expired or was removed stays hidden and can "
-        "be "
-        "restored; with 0, deletion is final. A lower value applies after the former period."),
+        "be restored; with 0, deletion is final. A lower value applies after the former "
+        "period."),
     SETTINGS_BOOL(struct cluster_settings, has_messages, "messages.enabled", "true",
                   "Whether users may send messages; if not, only presence is available."),
     SETTINGS_BOOL(struct cluster_settings, has_offline, "messages.offline", "true",
                   "Whether messages to offline users are stored; if not, they bounce."),
-    SETTINGS_U32(struct cluster_settings, sender_per_minute, "messages.sender_per_minute", "0",
-                 "0", "60000",
+    SETTINGS_U32(struct cluster_settings, sender_per_minute, "messages.sender_per_minute",
+                 "600", "0", "60000",
                  "Calls per minute of one `sender` API token on each node. Such a token then "
                  "fills at most half of an inbox. 0: no limits."),
     SETTINGS_CHOICE(struct cluster_settings, visibility, CLUSTER_SETTINGS_VISIBILITY,
@@ -284,22 +264,22 @@ static const struct settings_key keys[] = {
                   "User names that cannot be registered in-band, separated by spaces."),
     SETTINGS_U32(struct cluster_settings, auth_iterations, "auth.iterations", "10000", "4096",
                  "1000000", "PBKDF2 iterations for newly set passwords."),
-    SETTINGS_U32(struct cluster_settings, password_length_min, "password.length_min", "0", "0",
+    SETTINGS_U32(struct cluster_settings, password_length_min, "password.length_min", "8", "0",
                  "128", "Minimum characters of a new local password; 0: no minimum."),
     SETTINGS_U32(struct cluster_settings, password_admin_length_min,
-                 "password.admin_length_min", "0", "0", "128",
+                 "password.admin_length_min", "15", "0", "128",
                  "Minimum characters of a new password for a user with a role or an "
                  "application user, if above password.length_min."),
     SETTINGS_BOOL(struct cluster_settings, password_rejects_name, "password.reject_name",
-                  "false", "Whether a new local password must not contain the user's name."),
+                  "true", "Whether a new local password must not contain the user's name."),
     SETTINGS_BOOL(struct cluster_settings, password_rejects_common, "password.reject_common",
-                  "false",
+                  "true",
                   "Whether a new local password must not be a common or easily guessed one."),
-    SETTINGS_U32(
-        struct cluster_settings, auth_home_lookups_max, "auth.home_lookups_max", "0", "0",
-        "10000",
-        "For how many users of peer clusters a node tells one IP address the home cluster "
-        "in 15 minutes; 0: no limit. auth.trusted_networks are exempt."),
+    SETTINGS_U32(struct cluster_settings, auth_home_lookups_max, "auth.home_lookups_max", "200",
+                 "0", "10000",
+                 "How many unknown user names one IP address may try in 15 minutes before a "
+                 "node stops telling it the home cluster of peers' users; 0: no limit. "
+                 "auth.trusted_networks are exempt."),
     SETTINGS_BOOL(struct cluster_settings, auth_plain, "auth.plain", "true",
                   "Whether SASL PLAIN is allowed (over TLS only)."),
     SETTINGS_TEXT(struct cluster_settings, auth_scram_mechanisms, "auth.scram_mechanisms",
@@ -348,11 +328,7 @@ static const struct settings_key keys[] = {
     SETTINGS_DURATION(struct cluster_settings, rename_forward_ms, "directory.rename_forward",
                       "90d", "0s", "3650d",
                       "How long the former address of a renamed user forwards messages."),
-    SETTINGS_BOOL(struct cluster_settings, locks_synced_fields, "directory.lock_synced_fields",
-                  "false",
-                  "Whether the fields that an LDAP sync fills are read-only for every role, "
-                  "and not only for the help desk."),
-    SETTINGS_BOOL(struct cluster_settings, overrides_vcard, "directory.override_vcard", "false",
+    SETTINGS_BOOL(struct cluster_settings, overrides_vcard, "directory.override_vcard", "true",
                   "Whether the directory's names, mail address and other fields replace those "
                   "in a user's own vCard."),
     SETTINGS_U32(struct cluster_settings, backup_warning_days, "backup.warning_days", "7", "0",
@@ -372,9 +348,6 @@ static const struct settings_key keys[] = {
         struct cluster_settings, oauth_match_ldap_entry, "oauth.match_ldap_entry", "true",
         "Accept a telephony cluster's token only for the user of the same LDAP entry. "
         "Turn it off if the clusters sync the same people from different directories."),
-    SETTINGS_BOOL(struct cluster_settings, oauth_follow_ldap_password,
-                  "oauth.follow_ldap_password", "false",
-                  "Whether a new LDAP password ends the user's refresh tokens."),
     SETTINGS_DURATION(struct cluster_settings, oauth_access_token_lifetime_ms,
                       "oauth.access_token_lifetime", "1h", "1s", "1d",
                       "How long an access token is valid."),
@@ -404,17 +377,13 @@ static const struct settings_key keys[] = {
     SETTINGS_TEXT(struct cluster_settings, pws_callback_ca_file, "pws.callback_ca_file", "",
                   "PEM file, on every node, of the CAs for HTTPS callbacks; empty: the "
                   "system's."),
-    SETTINGS_BOOL(
-        struct cluster_settings, pws_has_cisco_soap, "pws.cisco_soap", "false",
-        "Whether the Presence Web Service's SOAP responses have the layout of Cisco's "
-        "WSDL."),
     SETTINGS_U32(struct cluster_settings, pws_request_rate, "pws.request_rate", "2000", "1",
                  "1000000",
                  "Presence Web Service requests per second of one application on one node."),
     SETTINGS_U32(struct cluster_settings, pws_contacts_max, "pws.contacts_max", "1000000", "1",
                  "100000000", "Maximum contacts in all Presence Web Service subscriptions."),
     SETTINGS_BOOL(struct cluster_settings, uds_requires_authentication,
-                  "uds.require_authentication", "false",
+                  "uds.require_authentication", "true",
                   "Whether the UDS user search needs a login."),
     SETTINGS_TEXT(struct cluster_settings, public_url, "web.public_url", "",
                   "https://HOST[:PORT] at which browsers reach the web client, its login, "
@@ -467,26 +436,18 @@ static const struct settings_key keys[] = {
     SETTINGS_BOOL(struct cluster_settings, admin_requires_second_factor,
                   "admin.require_second_factor", "false",
                   "Whether a password gives an administrative role only with a second factor."),
-    SETTINGS_BOOL(struct cluster_settings, new_destination_needs_secret,
-                  "admin.new_destination_needs_secret", "false",
-                  "Whether a change or test that sends a stored secret to a new server is "
-                  "refused unless it gives the secret again; otherwise it gets a warning."),
-    SETTINGS_BOOL(struct cluster_settings, ends_leaver_credentials,
-                  "admin.end_leaver_credentials", "false",
-                  "Whether the API tokens and administrator certificates that a user has made "
-                  "end when the user is disabled or removed."),
     SETTINGS_DURATION(struct cluster_settings, audit_retention_ms, "audit.retention", "90d",
                       "1h", "3653d", "How long new audit records are kept."),
     SETTINGS_DURATION(struct cluster_settings, sip_phone_source_timeout_ms,
                       "sip.phone_source_timeout", "1m", "3s", "1h",
                       "How long a gateway or PBX may be dead before its calls end."),
     SETTINGS_DURATION(struct cluster_settings, sip_call_expires_max_ms, "sip.call_expires_max",
-                      "0s", "0s", "1d",
+                      "5m", "0s", "1d",
                       "The longest lifetime granted to a call that a PBX publishes; 0: as for "
                       "other publications."),
     SETTINGS_DURATION(
         struct cluster_settings, sip_connection_expires_max_ms, "sip.connection_expires_max",
-        "0s", "0s", "1d",
+        "90s", "0s", "1d",
         "The longest registration of a client that only its own connection reaches; "
         "0: as for others."),
     SETTINGS_DURATION(struct cluster_settings, sip_expires_min_ms, "sip.expires_min", "1m",
@@ -533,11 +494,6 @@ static const struct settings_key keys[] = {
     SETTINGS_BOOL(struct cluster_settings, sip_has_blf_pickup, "sip.blf_pickup", "false",
                   "Whether busy lamps get the caller and the dialog identifiers that call "
                   "pickup needs."),
-    SETTINGS_BOOL(
-        struct cluster_settings, sip_call_details_for_trunks_only,
-        "sip.call_details_for_trunks_only", "false",
-        "On a telephony cluster: whether only the destinations of its trunks get callers "
-        "and dialog identifiers. Otherwise any trusted peer that asks does."),
     SETTINGS_TEXT(struct cluster_settings, sip_contact_host, "sip.contact_host", "",
                   "HOST[:PORT] in the Contact of SIP dialogs, which should lead to every node; "
                   "empty: each node's own address."),
@@ -627,6 +583,31 @@ static void cluster_settings_report(struct statedb_memo *memo, uint64_t version,
         log_error("store: cannot read the cluster settings", LOG_RC(rc));
 }
 
+/* An unknown name or an invalid value changes nothing. */
+static void cluster_settings_take(struct cluster_settings *s, struct span name,
+                                  const char *value)
+{
+    CLEANUP(strbuf_done) struct strbuf why = {0};
+
+    (void)settings_set(&cluster_settings_table, s, name, span_text(value), &why);
+}
+
+static int cluster_settings_read(struct cluster_settings *s, const struct statedb_view *view)
+{
+    const int has_present_defaults = read_defaults_are_present(view);
+    int rc = 0;
+
+    if (has_present_defaults < 0)
+        return has_present_defaults;
+    cluster_settings_reset(s);
+    for (size_t n = 0; !has_present_defaults && setting_history_at(n); n++)
+        cluster_settings_take(s, span_text(setting_history_at(n)->name),
+                              setting_history_at(n)->former);
+    READ_EACH (read_settings, it, view, &rc)
+        cluster_settings_take(s, it.name, it.row->value);
+    return rc;
+}
+
 int cluster_settings_load(struct cluster_settings *s, const struct statedb_view *view)
 {
     struct statedb_memo *memo = statedb_memo_of(view);
@@ -635,14 +616,7 @@ int cluster_settings_load(struct cluster_settings *s, const struct statedb_view 
 
     if (version > 0 && cluster_settings_recall(memo, version, s))
         return 0;
-    cluster_settings_reset(&stored);
-    int rc = 0;
-    READ_EACH (read_settings, it, view, &rc) {
-        struct strbuf why = {0};
-        (void)settings_set(&cluster_settings_table, &stored, it.name, span_text(it.row->value),
-                           &why);
-        strbuf_done(&why);
-    }
+    const int rc = cluster_settings_read(&stored, view);
     if (rc < 0) {
         cluster_settings_report(memo, version, rc);
         return rc;

@@ -119,23 +119,19 @@ struct cluster_settings {
     uint64_t unread_max;     /* xmpp.unread_max, bytes */
     uint32_t unread_stanzas; /* xmpp.unread_stanzas */
     uint64_t component_rate; /* xmpp.component_rate, bytes per second */
-    bool pings_clients;      /* xmpp.client_ping */
-    bool pings_components;   /* xmpp.component_ping */
     uint64_t bosh_wait_ms;   /* xmpp.bosh_wait */
     uint32_t recipients_per_second;
     uint32_t cpu_ms_per_second;
-    uint32_t resources_max;   /* sessions per user */
-    uint32_t node_sessions;   /* capacity.node_sessions */
-    uint32_t alarm_percent;   /* capacity.alarm_percent */
-    uint32_t roster_max;      /* contacts per user */
-    bool roster_auto_accept;  /* approve subscription requests automatically */
-    bool shows_offline_phone; /* show the phones of users who are signed out */
-    bool shows_out_of_office;
+    uint32_t resources_max;      /* sessions per user */
+    uint32_t node_sessions;      /* capacity.node_sessions */
+    uint32_t alarm_percent;      /* capacity.alarm_percent */
+    uint32_t roster_max;         /* contacts per user */
+    bool roster_auto_accept;     /* approve subscription requests automatically */
+    bool shows_offline_phone;    /* show the phones of users who are signed out */
     bool has_temporary_presence; /* presence.temporary */
     uint32_t temporary_max;
     uint64_t temporary_lifetime_ms;
     uint64_t admin_session_lifetime_ms, audit_retention_ms;
-    bool new_destination_needs_secret, ends_leaver_credentials;
     uint32_t block_max;        /* blocked JIDs per user */
     uint32_t inbox_max;        /* waiting messages per user */
     uint64_t spool_size_max;   /* bytes per node */
@@ -156,17 +152,12 @@ struct cluster_settings {
     uint32_t rooms_per_user_max;         /* rooms per session */
     uint32_t rooms_history_max;          /* history messages sent on join */
     struct cluster_settings_room room_defaults;
-    bool opens_unconfigured_rooms;              /* rooms.open_unconfigured */
-    bool has_team_members_only;                 /* rooms.team_members_only */
-    bool refuses_connections;                   /* failover.refuse_connections */
     bool names_nodes;                           /* failover.name_nodes */
     bool has_node_links;                        /* upload.node_links */
-    bool hands_over_vote;                       /* failover.hand_over_vote */
     uint64_t upload_max;                        /* bytes per file; 0 disables uploads */
     uint64_t upload_day_max;                    /* bytes per user and day */
-    uint32_t upload_keep_days;                  /* 0: forever */
+    uint32_t upload_keep_days;                  /* read_upload_days() */
     char upload_url[CLUSTER_SETTINGS_URL_SIZE]; /* "": https://upload.DOMAIN:PORT */
-    bool files_follow_message;                  /* read_upload_follows() */
     bool has_private_files;                     /* upload.private */
     bool has_direct_transfers;                  /* upload.direct_transfers */
     char refused_extensions[CLUSTER_SETTINGS_RESERVED_SIZE]; /* "exe tar.gz" */
@@ -212,12 +203,10 @@ struct cluster_settings {
     char pws_callback_networks[CLUSTER_SETTINGS_NETWORKS_SIZE];
     char pws_callback_ca_file[CLUSTER_SETTINGS_URL_SIZE];
     uint32_t pws_request_rate, pws_contacts_max;
-    bool pws_has_cisco_soap;
     uint32_t im_address_scheme; /* enum cluster_settings_scheme */
     uint64_t rename_forward_ms;
-    bool oauth_enabled, oauth_match_ldap_entry, oauth_follow_ldap_password;
+    bool oauth_enabled, oauth_match_ldap_entry;
     bool uds_requires_authentication;
-    bool locks_synced_fields;   /* directory.lock_synced_fields */
     bool overrides_vcard;       /* directory.override_vcard */
     uint32_t sender_per_minute; /* messages.sender_per_minute; 0: no limit */
     bool has_web_chat;
@@ -243,7 +232,6 @@ struct cluster_settings {
     uint32_t sip_blf_watchers; /* enum cluster_settings_blf */
     bool sip_forwards_subscription_requests, sip_has_presence_from_registration,
         sip_has_blf_pickup;
-    bool sip_call_details_for_trunks_only;
     char sip_contact_host[CLUSTER_SETTINGS_URL_SIZE];
 };
 
@@ -257,7 +245,8 @@ const char *cluster_settings_current_name(const char *name);
 /* Sets all defaults. */
 void cluster_settings_reset(struct cluster_settings *s);
 
-/* Copies the stored values over the defaults. Unknown or invalid rows count as unset. Returns
+/* Copies the stored values over the cluster's defaults (read_defaults.h).
+ * Unknown or invalid rows count as unset. Returns
  * 0, or ERR_STORAGE or ERR_CORRUPT with *s unchanged. For callers that must not act on outdated
  * values, such as those that delete data. */
 [[nodiscard]] int cluster_settings_load(struct cluster_settings *s,

@@ -208,6 +208,8 @@ static const char *config_judge(void *arg, const char *key, const char *value)
         config->listeners.pws.is_optional = false;
     if (span_has_prefix(span_text(key), SPAN("listeners.sip.")))
         config->listeners.sip.is_optional = false;
+    if (strcmp(key, "listeners.sip.enabled") == 0)
+        config->listeners.names_sip = true;
     if (span_has_prefix(span_text(key), SPAN("listeners.sips.")))
         config->listeners.sips.is_optional = false;
     if (span_has_prefix(span_text(key), SPAN("listeners.sip_wss.")))

@@ -101,6 +101,7 @@ struct node_config {
         struct node_config_listener sip;     /* UDP and TCP, 5060; address as xmpp */
         struct node_config_listener sips;    /* TLS, 5061; address as xmpp */
         struct node_config_listener sip_wss; /* WebSocket over TLS, 5063; address as sips */
+        bool names_sip;                      /* the file says whether sip is enabled */
     } listeners;
     struct {
         uint32_t level;  /* enum log_level */

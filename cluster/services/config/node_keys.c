@@ -89,7 +89,7 @@ static const struct settings_key node_keys[] = {
     LISTENER_KEYS(pws, "true", "8083", "the Presence Web Service over HTTPS", LISTENER_FIRST),
     LISTENER_KEYS(pws_http, "false", "8082", "the Presence Web Service over plain HTTP",
                   LISTENER_FIRST),
-    LISTENER_KEYS(sip, "true", "5060", "SIP over UDP and TCP", LISTENER_XMPP),
+    LISTENER_KEYS(sip, "false", "5060", "SIP over UDP and TCP, without TLS", LISTENER_XMPP),
     LISTENER_KEYS(sips, "true", "5061", "SIP over TLS", LISTENER_XMPP),
     LISTENER_KEYS(sip_wss, "true", "5063", "SIP over secure WebSocket",
                   "that of the sips listener"),

@@ -26,3 +26,7 @@ char *setting_level_explain(const struct statedb_view *view, const char *name,
 /* The same for the value that is set. */
 char *setting_level_explain_stored(const struct statedb_view *view, const char *name,
                                    struct arena *arena);
+
+/* The same for a setting that is not set, and whose default has changed. */
+char *setting_level_explain_default(const struct statedb_view *view, const char *name,
+                                    struct arena *arena);

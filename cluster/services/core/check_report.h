@@ -62,7 +62,7 @@ void check_report_add(struct check_report *report, const char *id, Admin__Findin
                       const char *fix, const char *format, ...)
     __attribute__((format(printf, 5, 6)));
 
-/* Adds a finding that passes, about a value that is not that of setup_values.h. */
+/* Adds a finding that passes, about a value that may be a deliberate choice. */
 void check_report_note(struct check_report *report, const char *id, const char *fix,
                        const char *text);
 

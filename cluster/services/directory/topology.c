@@ -24,13 +24,9 @@ static int topology_compare(const void *left, const void *right)
     return strcmp(a->name, b->name);
 }
 
-bool topology_is_closed(const struct statedb_view *view, const Store__NodeRow *row)
+bool topology_is_closed(const Store__NodeRow *row)
 {
-    if (row->is_down || !failover_is_taken_out((enum failover_state)row->condition))
-        return row->is_down;
-    struct cluster_settings settings;
-    cluster_settings_get(&settings, view);
-    return settings.refuses_connections;
+    return row->is_down || failover_is_taken_out((enum failover_state)row->condition);
 }
 
 int topology_read(const struct statedb_view *view, struct arena *arena,
@@ -50,7 +46,7 @@ int topology_read(const struct statedb_view *view, struct arena *arena,
                                        .address = arena_text(arena, span_text(address)),
                                        .group = "",
                                        .is_down = it.row->is_down,
-                                       .is_closed = topology_is_closed(view, it.row)};
+                                       .is_closed = topology_is_closed(it.row)};
         if (ret_topology->count >= PLACEMENT_NODES_MAX)
             break;
     }

@@ -30,4 +30,4 @@ const struct topology_node *topology_find(const struct topology *topology, uint6
 
 /* Whether no client should be sent to a node: it is down, or it is drained and refuses clients
  * (cluster/ha/admission.h). */
-bool topology_is_closed(const struct statedb_view *view, const Store__NodeRow *row);
+bool topology_is_closed(const Store__NodeRow *row);

@@ -40,7 +40,7 @@ static bool info_add_domain(const struct info_builder *b, struct span domain)
 
 static void info_add_node(struct info_builder *b, const Store__NodeRow *node)
 {
-    if (node->is_removed || topology_is_closed(b->view, node) != b->wants_closed)
+    if (node->is_removed || topology_is_closed(node) != b->wants_closed)
         return;
     if (!b->is_named && node->joined_us < b->first_joined_us) {
         b->first_joined_us = node->joined_us;

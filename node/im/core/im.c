@@ -112,6 +112,11 @@ uint64_t im_peer_of(const struct im *im, struct span address)
     return strtoull(digits, NULL, 16);
 }
 
+bool im_is_peered(const struct im *im)
+{
+    return atomic_cell_get(&im->is_peered) != 0;
+}
+
 void im_set_peered(struct im *im)
 {
     atomic_cell_set(&im->is_peered, 1);

@@ -69,6 +69,7 @@ enum routing im_realm(const struct im *im, struct span address);
 uint64_t im_peer_of(const struct im *im, struct span address);
 /* Enables the lookup of peer clusters; until then im_peer_of() does not read the store. */
 void im_set_peered(struct im *im);
+bool im_is_peered(const struct im *im);
 /* The key that identifies a peer cluster in place of a remote domain (remote_domain.h). It is
  * never a valid domain name. */
 #define IM_PEER_KEY_PREFIX "peer:"

@@ -13,8 +13,7 @@ static bool drain_is_due(const struct drain *d, const struct session *s)
     if (!s->frontend || s->is_ending || s->is_close_scheduled || s->is_resuming ||
         s->claim_count)
         return false;
-    return (d->is_refusing && s->is_resumable) ||
-           s->attached_ms < d->since_ms + DRAIN_GRACE_MS ||
+    return s->is_resumable || s->attached_ms < d->since_ms + DRAIN_GRACE_MS ||
            now_ms - s->attached_ms > DRAIN_STAY_MS;
 }
 
@@ -52,7 +51,6 @@ void drain_set(struct im *im, unsigned index, const struct admission *admission)
 {
     struct drain *d = &im->workers[index]->drain;
     const bool is_drained = admission->reason == ADMISSION_DRAINED;
-    d->is_refusing = admission->is_refusing;
     if (is_drained == (d->since_ms != 0))
         return;
     d->since_ms = is_drained ? im_worker_now_ms(d->worker) : 0;

@@ -4,8 +4,8 @@
  * waits here until then, and contacts see no change. Other clients receive a shutdown error and
  * log in again.
  *
- * Unless the node refuses connections, a client that reconnects here is assumed to have no
- * alternative. It is served, and disconnected again after DRAIN_STAY_MS.
+ * The node refuses connections meanwhile. A client that logs in here all the same, and cannot
+ * resume elsewhere, is disconnected only after DRAIN_STAY_MS.
  *
  * A node that cannot serve (cluster/ha/self_check.h) releases its clients the same way, but
  * within seconds and without exceptions.
@@ -33,7 +33,6 @@ struct drain {
     struct im_worker *worker;
     struct wheel_timer timer;
     uint64_t since_ms; /* loop time; 0: not draining */
-    bool is_refusing;  /* no client can have reconnected */
 };
 
 void drain_open(struct drain *d, struct im_worker *w);

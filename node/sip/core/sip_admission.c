@@ -246,7 +246,7 @@ static bool admission_refer_home(struct sip_admission *a, struct sip_incoming *r
     struct directory_home home;
     return sip_home_find(request, from, &home) &&
            credentials_may_refer(credentials_throttle(a->context->credentials),
-                                 replica_view(a->context->replica), home.address, peer,
+                                 replica_view(a->context->replica), peer,
                                  loop_now_ms(a->context->loop)) &&
            sip_home_redirect(request, from);
 }
@@ -424,6 +424,10 @@ static bool admission_take_user(struct sip_admission *a, struct sip_incoming *re
     const struct sip_msg_uri *uri = &request->message->from.uri;
     const bool is_local = sip_target_find(request, uri, &from) == SIP_TARGET_USER;
     /* An IM address is referred at once. Other names wait for the digest's throttle. */
+    if (!is_local && !sip_home_find(request, uri, &(struct directory_home){0}))
+        credentials_count_unknown(credentials_throttle(a->context->credentials),
+                                  replica_view(a->context->replica), from, peer,
+                                  loop_now_ms(a->context->loop));
     if (!is_local && from.size && read_peer_home(replica_view(a->context->replica), from) &&
         admission_refer_home(a, request, peer))
         return false;

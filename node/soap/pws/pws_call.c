@@ -46,11 +46,6 @@ const char *pws_call_url(struct httpd_request *http, const char *path)
     return arena_text(&http->message.arena, strbuf_span(&url));
 }
 
-bool pws_call_is_cisco_soap(const struct pws_call *call)
-{
-    return call->request.is_soap && call->service->settings.pws_has_cisco_soap;
-}
-
 void pws_call_begin(struct pws_call *call)
 {
     CLEANUP(strbuf_done) struct strbuf name = {0};
@@ -84,10 +79,10 @@ void pws_call_reply(struct pws_call *call, int status)
 
 void pws_call_done(struct pws_call *call)
 {
-    if (call->request.is_soap)
+    if (call->request.is_soap) {
         pws_call_begin(call);
-    if (pws_call_is_cisco_soap(call))
         xml_builder_leaf(&call->out, "status", "SUCCESS");
+    }
     pws_call_reply(call, 200);
 }
 

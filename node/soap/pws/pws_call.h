@@ -37,9 +37,6 @@ void pws_call_replicate(struct pws_call *call, void (*next)(struct pws_call *cal
 /* This node's URL for PWS_REQUEST_PATH followed by path, as the client addressed it. */
 const char *pws_call_url(struct httpd_request *http, const char *path);
 
-/* Whether the reply is SOAP in the layout of Cisco's WSDL. */
-bool pws_call_is_cisco_soap(const struct pws_call *call);
-
 /* Starts the reply's content in call->out: for SOAP, inside the response element. */
 void pws_call_begin(struct pws_call *call);
 

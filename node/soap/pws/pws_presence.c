@@ -209,12 +209,11 @@ void pws_presence_begin_list(struct pws_call *call, size_t count)
 {
     const bool is_rich = call->request.is_rich;
     pws_call_begin(call);
-    if (pws_call_is_cisco_soap(call))
-        xml_builder_open(&call->out, "presenceResponse");
     if (call->request.is_soap) {
+        xml_builder_open(&call->out, "presenceResponse");
         xml_builder_leaf(&call->out, "presenceType",
                          is_rich ? "RICH_PRESENCE" : "BASIC_PRESENCE");
-        if (count > 0 || !pws_call_is_cisco_soap(call)) /* Cisco's list cannot be empty */
+        if (count > 0) /* Cisco's list cannot be empty */
             xml_builder_open(&call->out, is_rich ? "richPresenceList" : "basicPresenceList");
     } else if (!call->request.is_single) {
         xml_builder_open(&call->out, "presenceList");

@@ -110,9 +110,7 @@ static void pws_routes_refuse_large(struct httpd_request *http)
 static void pws_routes_serve_wsdl(struct httpd_request *http)
 {
     CLEANUP(strbuf_done) struct strbuf wsdl = {0};
-    struct pws_service *service = http->context;
-    pws_service_refresh(service);
-    pws_wsdl_write(&wsdl, pws_call_url(http, "/soap"), service->settings.pws_has_cisco_soap);
+    pws_wsdl_write(&wsdl, pws_call_url(http, "/soap"));
     httpd_reply(http, 200, "text/xml; charset=utf-8", strbuf_span(&wsdl));
 }
 

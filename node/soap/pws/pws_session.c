@@ -183,10 +183,10 @@ static void pws_session_reply(struct pws_call *call)
              LOG_STR("user", call->session.user));
     pws_call_begin(call);
     xml_builder_open(&call->out, is_soap ? "success" : "session");
-    if (backup && pws_call_is_cisco_soap(call))
+    if (backup && is_soap)
         xml_builder_attr(&call->out, "backupServer", span_text(backup->address));
     xml_builder_leaf(&call->out, is_soap ? "session-key" : "sessionKey", call->session.token);
-    if (backup && !pws_call_is_cisco_soap(call))
+    if (backup && !is_soap)
         xml_builder_leaf(&call->out, "backupServer", backup->address);
     pws_call_reply(call, 201);
 }
@@ -294,11 +294,6 @@ static void pws_session_redirect(struct pws_call *call, const struct directory_h
         return;
     }
     const char *host = servers.at[0].host;
-    if (call->request.is_soap && !pws_call_is_cisco_soap(call)) { /* it has no redirect */
-        strbuf_printf(&text, "Log in at %s: %s", host, directory_home_text(home, call->arena));
-        pws_call_fail(call, home->user ? PWS_LOGIN_FAILED : PWS_BAD_USER, text.data);
-        return;
-    }
     pws_call_begin(call);
     if (!call->request.is_soap) {
         strbuf_printf(&text, strchr(host, ':') ? "https://[%s]" : "https://%s", host);

@@ -20,7 +20,6 @@ struct admission;
 struct bosh_shared;
 struct c2s_service;
 struct httpd_relay;
-struct redirect_guard;
 struct register_limit;
 struct im;
 struct loop;
@@ -78,11 +77,6 @@ struct c2s_config { /* everything borrowed for the lifetime of the service */
     const struct admission *admission; /* may change between loop iterations */
     /* may change between loop iterations; NULL on a single node */
     const struct redirect *redirect;
-    /* Reloads both before a client is redirected, because a fallback may have been applied a
-     * moment ago. May be NULL. */
-    void (*reload_redirect)(void *redirect_arg);
-    void *redirect_arg;
-    struct redirect_guard *redirect_guard; /* used with the field above */
     struct register_limit *register_limit;
     const struct upload_config *uploads; /* NULL disables file transfer */
     struct c2s_limits limits;

@@ -13,9 +13,6 @@
 #include "node/auth/credentials.h"
 #include "node/im/core/im.h"
 #include "node/xmpp/c2s/c2s_state.h"
-#include "node/xmpp/c2s/redirect_guard.h"
-#include "node/xmpp/web/c2s_web.h"
-#include "node/xmpp/web/web_discovery.h"
 #include "proto/auth/address.h"
 #include "replication/read/read_peer.h"
 #include "replication/read/routing.h"
@@ -85,6 +82,9 @@ static bool c2s_redirect_by_header(const struct c2s *c, struct span user,
     const uint64_t peer = user.size ? im_peer_of(im, user) : 0;
     struct directory_home home;
 
+    if (user.size && !peer && im_is_peered(im))
+        credentials_count_unknown(sasl->penalty, im_view(im), user, &c->peer,
+                                  loop_now_ms(sasl->loop));
     if (peer <= ROUTING_FEDERATION)
         return false;
     if (im_peer_of(im, address_domain_of(user)))
@@ -93,48 +93,20 @@ static bool c2s_redirect_by_header(const struct c2s *c, struct span user,
     else if (directory_home_of_address(im_view(im), user, &arena, &home) !=
                  DIRECTORY_HOME_PEER ||
              !home.is_reachable ||
-             !credentials_may_refer(sasl->penalty, im_view(im), home.address, &c->peer,
+             !credentials_may_refer(sasl->penalty, im_view(im), &c->peer,
                                     loop_now_ms(sasl->loop)))
         return false;
     return c2s_redirect_to_peer(c, &home, ret_host);
 }
 
-static bool c2s_redirect_is_drained(const struct c2s_config *config)
+bool c2s_redirect_choose(const struct c2s *c, struct strbuf *ret_host)
 {
-    if (config->reload_redirect && config->admission->reason == ADMISSION_DRAINED)
-        config->reload_redirect(config->redirect_arg);
-    return config->admission->reason == ADMISSION_DRAINED;
-}
-
-bool c2s_redirect_choose(struct c2s *c, struct strbuf *ret_host)
-{
-    const struct c2s_config *config = &c->service->config;
     struct address_text storage;
     if (bytestream_tls_version(c->stream) &&
         c2s_redirect_by_header(c, hints_claimed(c, &storage), ret_host))
         return true;
-    const bool is_unfit = config->admission->is_unfit;
     /* A login that began before a drain closed the port may finish, and is then drained. */
-    if (config->admission->is_refusing || c->listener_kind == C2S_LISTENER_BOSH ||
-        !c2s_redirect_table(c))
-        return is_unfit;
-    if (!is_unfit && (c->is_admitted || !c2s_redirect_is_drained(config)))
-        return false;
-    c->is_admitted = true;
-    const struct span user = hints_claimed(c, &storage);
-    const struct redirect_node *node =
-        redirect_choose(config->redirect, user.size ? user : span_of(&c->peer, sizeof(c->peer)),
-                        c->is_direct_tls);
-    if (!node)
-        return is_unfit;
-    if (!is_unfit &&
-        !redirect_guard_take(config->redirect_guard, &c->peer, loop_now_ms(config->loop)))
-        return false;
-    if (c->web)
-        web_discovery_uri(c, node, C2S_WEB_PATH, ret_host);
-    else
-        redirect_format(node, c->is_direct_tls, ret_host);
-    return true;
+    return c->service->config.admission->is_unfit;
 }
 
 void c2s_redirect_failover_target(const struct c2s *c, struct span user,

@@ -15,8 +15,8 @@ struct directory_home;
 /* Adds the home and backup nodes of the user that the client claims to be. */
 void c2s_redirect_homes(const struct c2s *c, struct xmpp_stream_offer *offer);
 
-/* Whether to redirect the client; if so, appends the target. Checked once per connection. */
-bool c2s_redirect_choose(struct c2s *c, struct strbuf *ret_host);
+/* Whether the stream ends at its header. Appends the target if the user's home is a peer. */
+bool c2s_redirect_choose(const struct c2s *c, struct strbuf *ret_host);
 
 /* Appends a node of a peer's user's home, or for a client outside that cluster's edge proxy.
  * Returns false if there is none, and for WebSocket and BOSH. */

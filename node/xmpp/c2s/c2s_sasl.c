@@ -398,8 +398,12 @@ static void c2s_sasl_refuse(struct c2s_sasl *s)
         directory_home_of_address(replica_view(s->service->replica),
                                   strbuf_span(s->referred.size ? &s->referred : &account),
                                   &arena, &home) == DIRECTORY_HOME_PEER &&
-        credentials_may_refer(s->service->penalty, replica_view(s->service->replica),
-                              home.address, &s->peer, loop_now_ms(s->service->loop));
+        credentials_may_refer(s->service->penalty, replica_view(s->service->replica), &s->peer,
+                              loop_now_ms(s->service->loop));
+    if (!home.address)
+        credentials_count_unknown(s->service->penalty, replica_view(s->service->replica),
+                                  strbuf_span(&account), &s->peer,
+                                  loop_now_ms(s->service->loop));
     if (is_referred)
         c2s_sasl_report(s, LOGIN_REASON_NOT_HOME, home.address, NULL);
     else if (x->is_guess)

@@ -88,7 +88,6 @@ struct c2s {
     enum c2s_listener_kind listener_kind;
     uint32_t capture_number;
     bool is_direct_tls; /* includes the web listener */
-    bool is_admitted;   /* the redirect check is done */
     bool is_bound;
     bool is_orderly; /* the client closed its stream */
     void (*ended)(void *arg);

@@ -237,8 +237,6 @@ static void muc_open_unconfigured(const struct xmpp_iq *in)
     READ_OWNED Store__RoomRow *own = NULL;
     Store__RoomChange change = STORE__ROOM_CHANGE__INIT;
 
-    if (!im_worker_settings(in->worker)->opens_unconfigured_rooms)
-        return;
     const Store__RoomRow *row = rooms_row(in->worker, room, &own);
     if (!row || !row->is_locked || !row->config || !row->config_index ||
         rooms_nick(in->xmpp->session, room).size == 0)

@@ -17,7 +17,6 @@
 #include "proto/xmpp/core/xmpp_ns.h"
 #include "proto/xmpp/ext/entity_query.h"
 #include "proto/xmpp/stream/sm_stanza.h"
-#include "replication/read/read_archive.h"
 
 #define FLOW_PING_ID "confirm-delivery"
 
@@ -50,19 +49,12 @@ static struct xml_node *flow_info_query(struct arena *arena)
 
 /* ---- Confirming without stream management ------------------------------------------------ */
 
-/* Whether the message may be lost if it leaves the inbox unread. */
-static bool flow_is_only_copy(const struct xmpp_session *f, const struct packet *p)
-{
-    if (p->kind > PACKET_CHAT || p->has_no_content)
-        return false;
-    return early_delivery_is(p) ||
-           (p->index && !read_archive_shows(im_view(f->im), span_text(f->user), p->index));
-}
-
 void xmpp_sm_will_write(struct xmpp_session *f, const struct packet *p)
 {
-    if (!f->flow.is_on && !f->flow.needs_ping && im_worker_settings(f->worker)->pings_clients)
-        f->flow.needs_ping = flow_is_only_copy(f, p);
+    const bool is_stored = p->index || early_delivery_is(p);
+
+    if (!f->flow.is_on && is_stored && p->kind <= PACKET_CHAT && !p->has_no_content)
+        f->flow.needs_ping = true;
 }
 
 /* The ping bypasses the session's queue, which may be waiting for its answer. It is a

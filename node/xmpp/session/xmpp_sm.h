@@ -9,8 +9,8 @@
  * within xmpp.answer_within, the stream is considered dead and the session is detached.
  *
  * Without stream management, TCP's acknowledgement confirms a stanza. But it may come from a
- * proxy. So with xmpp.client_ping, a ping follows a message that the user's archive lacks, and
- * takes the place of <r/>. The client's answer, or the end of its stream, confirms the message.
+ * proxy. So a ping follows each stored message with content, and takes the place of <r/>. The
+ * client's answer, or the end of its stream, confirms the message.
  *
  * Threads: the user's worker. */
 #pragma once

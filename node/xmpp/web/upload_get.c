@@ -251,16 +251,19 @@ static void get_record(struct upload_get *g)
         get_recorded(ERR_NOT_LEADER, NULL, g);
 }
 
-/* Whether the file is past upload.keep_days, although a hold may keep its bytes. */
+/* Whether the file has expired, although a hold may keep its bytes. */
 static bool get_is_expired(const struct upload_get *g)
 {
     const struct statedb_view *view = replica_view(g->place->replica);
+    READ_OWNED Store__UploadRow *row = NULL;
     struct cluster_settings settings;
 
     cluster_settings_get(&settings, view);
-    return settings.upload_keep_days > 0 &&
-           g->label.created_us + settings.upload_keep_days * UTC_TIME_DAY_US <
-               monoclock_earliest_us();
+    if (settings.archive_days > 0 && read_upload(view, span_text(g->id), &row) < 0)
+        return true;
+    const uint32_t days =
+        read_upload_days(row, settings.upload_keep_days, settings.archive_days);
+    return days > 0 && g->label.created_us + days * UTC_TIME_DAY_US < monoclock_earliest_us();
 }
 
 /* ---- Opening the file -------------------------------------------------------------------- */

@@ -10,8 +10,8 @@
 #include "node/xmpp/web/c2s_web.h"
 #include "proto/xmpp/stream/host_meta.h"
 
-void web_discovery_uri(const struct c2s *c, const struct redirect_node *node, const char *path,
-                       struct strbuf *out)
+static void web_discovery_uri(const struct c2s *c, const struct redirect_node *node,
+                              const char *path, struct strbuf *out)
 {
     const struct c2s_config *config = &c->service->config;
     CLEANUP(strbuf_done) struct strbuf host = {0};

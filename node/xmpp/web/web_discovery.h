@@ -11,10 +11,6 @@
 struct c2s;
 struct redirect_node;
 
-/* Appends the URI of a path on a node. All nodes use the same port. */
-void web_discovery_uri(const struct c2s *c, const struct redirect_node *node, const char *path,
-                       struct strbuf *out);
-
 /* Serves host-meta, which any origin may read (XEP-0156, 4). peer: the request's client. */
 void web_discovery_answer(const struct c2s *c, const struct sockaddr_storage *peer,
                           struct http_exchange *x, bool is_json);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "replication/apply/chat/apply_file.h"
 
+#include "base/util/cleanup.h"
 #include "replication/apply/apply.h"
 #include "replication/apply/user/apply_address.h"
 #include "replication/raft/level.h"
@@ -261,4 +262,56 @@ void apply_file_restored(struct apply *a, const Store__MessageRow *m, uint64_t i
         row->removal = NULL;
         file_put(a, links.ids[i], row);
     }
+}
+
+/* ---- Files that were left behind ----------------------------------------------------------
+ */
+
+/* If its uploader has moved, a message that is gone may be in an archive of a peer. */
+static void file_catch_up(struct apply *a, const char *id, Store__UploadRow *row)
+{
+    keyspace_number(&a->key, a->group, row->message);
+    const Store__MessageRow *m = APPLY_GET(a, KEYSPACE_MESSAGES, store__message_row);
+    if (m && m->is_retracted)
+        file_follow(a, id, row, STORE__UPLOAD_REMOVAL__CAUSE__RETRACTED);
+    else if (!m && row->is_archived &&
+             file_is_of(a, row, span_text(read_upload_uploader(a->view, row, a->arena))))
+        file_follow(a, id, row, STORE__UPLOAD_REMOVAL__CAUSE__DELETED);
+}
+
+/* Looks at the rows from the key in a->key on, and notes where to continue. */
+static void file_scan(struct apply *a, size_t count)
+{
+    CLEANUP(strbuf_done) struct strbuf upper = {0};
+
+    keyspace_mention(&upper, a->group, SPAN(""), KEYSPACE_MENTION_UPLOAD, SPAN("\xff"));
+    const struct apply_list found =
+        apply_list_range(a, KEYSPACE_MENTIONS, strbuf_span(&upper), count + 1);
+    for (size_t i = 0; i < MIN(found.count, count); i++) {
+        Store__UploadRow *row = APPLY_UNPACK(a, found.rows[i].value, store__upload_row);
+        if (row && row->message)
+            file_catch_up(
+                a, apply_text(a, span_from(keyspace_text_at(found.rows[i].key, 1), 1)), row);
+    }
+    keyspace_cluster(&a->key, a->group, KEYSPACE_CLUSTER_FILE_SCAN);
+    if (found.count > count)
+        apply_put_bytes(a, KEYSPACE_CLUSTER, found.rows[count].key);
+    else
+        apply_delete(a, KEYSPACE_CLUSTER);
+}
+
+void apply_file_begin_scan(struct apply *a)
+{
+    keyspace_mention(&a->key, a->group, SPAN(""), KEYSPACE_MENTION_UPLOAD, SPAN(""));
+    file_scan(a, APPLY_FILE_SCAN_FIRST);
+}
+
+void apply_file_scan_step(struct apply *a)
+{
+    keyspace_cluster(&a->key, a->group, KEYSPACE_CLUSTER_FILE_SCAN);
+    if (!apply_has(a, KEYSPACE_CLUSTER))
+        return;
+    strbuf_clear(&a->key);
+    strbuf_add(&a->key, strbuf_span(&a->value));
+    file_scan(a, APPLY_FILE_SCAN_STEP);
 }

@@ -11,6 +11,8 @@ struct apply;
 enum {
     APPLY_FILE_LINKS_MAX = 100,   /* of one message that are looked at */
     APPLY_FILE_FINISH_MAX = 1000, /* IDs in one command */
+    APPLY_FILE_SCAN_FIRST = 2000, /* files in the first step of the scan */
+    APPLY_FILE_SCAN_STEP = 250,
 };
 
 void apply_file_change(struct apply *a, const Store__UploadChange *c);
@@ -42,3 +44,8 @@ void apply_file_retracted_at_peer(struct apply *a, const Peering__RetractedFiles
 /* Call it when a backup has brought the message back. The files that were erased with it may
  * then be restored too. */
 void apply_file_restored(struct apply *a, const Store__MessageRow *m, uint64_t index);
+
+/* Before the switch to the present defaults, a file could outlast its message. The scan removes
+ * those files, in steps. */
+void apply_file_begin_scan(struct apply *a);
+void apply_file_scan_step(struct apply *a);

@@ -80,7 +80,9 @@ static void client_found(struct load_line *line, int kind, struct span bytes)
     } else if (c->stage == LOAD_CLIENT_ONLINE && span_is(name, "stream:features")) {
         return; /* they follow a SASL2 success */
     }
-    if (c->stage == LOAD_CLIENT_ONLINE)
+    if (span_is(name, "iq") && span_is(load_scan_attribute(bytes, "id"), "confirm-delivery"))
+        load_client_send(c, "<iq type='result' id='confirm-delivery'/>");
+    else if (c->stage == LOAD_CLIENT_ONLINE)
         c->crowd->stanza(c, name, bytes);
     else if (c->stage != LOAD_CLIENT_LEAVING)
         load_negotiation_found(c, name, bytes);

@@ -45,14 +45,14 @@ static void nobody_changes_who_may_do_more(void **state)
         Admin__SetPasswordRequest password = ADMIN__SET_PASSWORD_REQUEST__INIT;
         Admin__SetUserDisabledRequest disabled = ADMIN__SET_USER_DISABLED_REQUEST__INIT;
         password.user = disabled.user = (char *)c->user;
-        password.password = (char *)"another one";
+        password.password = (char *)"another long phrase";
         disabled.is_disabled = true;
         if (ASK(b, c->role, "SetPassword", &password.base) != c->status ||
             ASK(b, c->role, "SetDisabled", &disabled.base) != c->status)
             fail_msg("%s by role %d", c->user, (int)c->role);
     }
     create.user = removal.user = (char *)"boss";
-    create.password = (char *)"another one";
+    create.password = (char *)"another long phrase";
     assert_int_equal(ASK(b, RPC_ROLE_HELPDESK, "Create", &create.base),
                      RPC_STATUS_ALREADY_EXISTS);
     assert_int_equal(ASK(b, RPC_ROLE_OPERATOR, "Remove", &removal.base),

@@ -36,6 +36,17 @@ static void note_closed(void *arg)
     is_closed = true;
 }
 
+/* Without a grace period, so that a round erases what has expired. */
+static void make_world(void)
+{
+    Store__GraceEnd end = STORE__GRACE_END__INIT;
+
+    imworld_make(&world);
+    imworld_set(&world, "deletion.grace_days", "0");
+    imworld_commit(&world,
+                   STORE_COMMAND(GRACE_END, grace_end, &end)); /* of the former period */
+}
+
 static void set_days(const char *days)
 {
     Store__SettingSet set = STORE__SETTING_SET__INIT;
@@ -110,7 +121,7 @@ static void retention_case_holds(void **state)
     const struct retention_case *t = *state;
     struct imclient *alice = mem_zeroed(1, sizeof(*alice));
 
-    imworld_make(&world);
+    make_world();
     imclient_bind(alice, &world, "alice", "a");
     for (int i = 0; i < MESSAGES; i++)
         imclient_say(alice, "bob@" IMWORLD_DOMAIN, "old news");
@@ -137,7 +148,7 @@ static void many_users_with_a_policy_take_several_batches(void **state)
     Store__ArchivePolicySet set = STORE__ARCHIVE_POLICY_SET__INIT;
     (void)state;
     later_days = turn_count = 0;
-    imworld_make(&world);
+    make_world();
     for (int i = 0; i < MANY; i++) {
         (void)snprintf(names[i], sizeof(names[i]), "u%d@" IMWORLD_DOMAIN, i);
         users[i] = names[i];
@@ -218,7 +229,7 @@ static void import_old_message(uint32_t ordinal)
 static void imported_messages_expire_although_newer_ones_precede_them(void **state)
 {
     (void)state;
-    imworld_make(&world);
+    make_world();
     imworld_set(&world, READ_COMPLIANCE_SETTING, "true");
     commit_message("alice@" IMWORLD_DOMAIN, "new", false);
     for (uint32_t i = 0; i < 70; i++) /* more than a step, all of one time */
@@ -243,7 +254,7 @@ static void imported_messages_expire_although_newer_ones_precede_them(void **sta
 static void rooms_and_compliance_records_have_their_own_retention(void **state)
 {
     (void)state;
-    imworld_make(&world);
+    make_world();
     make_room(ROOM("standard"), STANDARD, 0);
     make_room(ROOM("short"), STORE__ARCHIVE_POLICY__KIND__DAYS, 30);
     make_room(ROOM("long"), STORE__ARCHIVE_POLICY__KIND__DAYS, 101);
@@ -294,7 +305,8 @@ static bool has_file(unsigned digit)
 static void a_hold_and_compliance_records_keep_files(void **state)
 {
     (void)state;
-    imworld_make(&world);
+    make_world();
+    imworld_set(&world, "upload.keep_days", "30");
     share_file('1', "bob@" IMWORLD_DOMAIN); /* before the hold */
     imworld_set(&world, READ_COMPLIANCE_SETTING, "true");
     share_file('2', "alice@" IMWORLD_DOMAIN);

@@ -110,6 +110,42 @@ static void phone_check_status(struct check_report *c, Admin__PresenceGateway *g
                          gateway->last_error);
 }
 
+/* ---- SIP without TLS ----------------------------------------------------------------------
+ */
+
+#define PHONE_PLAIN_FIX                                                                        \
+    "use TLS, or set listeners.sip.enabled to true in each node file and restart"
+
+static void phone_check_transport(struct check_report *c, const char *kind, const char *name,
+                                  const char *transport)
+{
+    if (!c->services->node->listeners.sip.is_enabled && strcmp(transport, "tls") != 0)
+        check_report_add(c, "phone.plain_sip", CHECK_REPORT_FAIL, PHONE_PLAIN_FIX,
+                         "%s %s uses %s, but SIP without TLS is off", kind, name, transport);
+}
+
+/* A node file from before 0.7.0 had the port open without saying so. */
+static void phone_check_plain_clients(struct check_report *c, const struct statedb_view *view,
+                                      struct arena *arena)
+{
+    Admin__IncomingAcl **acls = NULL;
+    size_t acl_count = 0, user_count = 0;
+
+    if (c->services->node->listeners.names_sip)
+        return;
+    (void)OBJECT_ALL(view, kinds_phone_acl, arena, &acls, &acl_count);
+    DIRECTORY_USER_EACH (user, view, SPAN(""), NULL)
+        user_count += user->sip_digests[0] != '\0';
+    if (acl_count + user_count > 0)
+        check_report_add(
+            c, "phone.plain_sip", CHECK_REPORT_WARN,
+            "set listeners.sip.enabled in each node file: true opens the port, and "
+            "false ends this warning",
+            "SIP without TLS is off, which may cut off users with a SIP password "
+            "(%zu) and the peers of incoming ACLs (%zu)",
+            user_count, acl_count);
+}
+
 /* ---- The trunk -------------------------------------------------------------------------- */
 
 struct publishing_census {
@@ -150,6 +186,8 @@ static void phone_check_trunk(struct check_report *c, const struct statedb_view 
                 "users have publish_phone_presence, but there is no publish trunk");
         return;
     }
+    if (strcmp(trunk->transport, "udp") == 0) /* it needs no listener to open a connection */
+        phone_check_transport(c, "publish trunk", trunk->name, trunk->transport);
     phone_module_complete_trunk(c->services, trunk, arena);
     const bool is_down = strcmp(trunk->status, "Down") == 0;
     check_report_add(c, "phone.trunk", is_down ? CHECK_REPORT_WARN : CHECK_REPORT_PASS,
@@ -175,7 +213,9 @@ void phone_check_run(struct check_report *c)
     for (size_t i = 0; i < count; i++) {
         phone_check_gateway(c, view, gateways[i], &arena);
         phone_check_status(c, gateways[i], &arena);
+        phone_check_transport(c, "presence gateway", gateways[i]->name, gateways[i]->transport);
     }
+    phone_check_plain_clients(c, view, &arena);
     if (services->node->kind == NODE_CONFIG_TELEPHONY)
         phone_check_trunk(c, view, &arena);
 }

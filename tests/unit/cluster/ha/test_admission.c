@@ -29,29 +29,22 @@ static void each_reason_has_its_answer(void **state)
         const char *name;
         struct admission_input in;
         enum admission_reason reason;
-        bool is_refusing, is_unavailable; /* without the setting */
+        bool is_unfit;
     } rows[] = {
-        {"healthy", {.is_drained = false}, ADMISSION_OPEN, false, false},
-        {"witness", {.is_witness = true}, ADMISSION_WITNESS, true, true},
-        {"removed", {.is_removed = true, .is_drained = true}, ADMISSION_REMOVED, true, true},
-        {"impaired", {.is_releasing = true}, ADMISSION_IMPAIRED, false, true},
-        {"drained", {.is_drained = true}, ADMISSION_DRAINED, false, false},
-        {"both", {.is_releasing = true, .is_drained = true}, ADMISSION_IMPAIRED, false, true},
+        {"healthy", {.is_drained = false}, ADMISSION_OPEN, false},
+        {"witness", {.is_witness = true}, ADMISSION_WITNESS, true},
+        {"removed", {.is_removed = true, .is_drained = true}, ADMISSION_REMOVED, true},
+        {"impaired", {.is_releasing = true}, ADMISSION_IMPAIRED, true},
+        {"drained", {.is_drained = true}, ADMISSION_DRAINED, false},
+        {"both", {.is_releasing = true, .is_drained = true}, ADMISSION_IMPAIRED, true},
     };
     (void)state;
     for (size_t i = 0; i < COUNT_OF(rows); i++) {
-        struct admission_input in = rows[i].in;
         const bool is_closed = rows[i].reason != ADMISSION_OPEN;
-        struct admission a = decide(in, &healthy, FAILOVER_BACKUP);
-        if (a.reason != rows[i].reason || a.is_refusing != rows[i].is_refusing ||
-            a.is_unavailable != rows[i].is_unavailable ||
-            (admission_text(&a)[0] != 0) != is_closed)
-            fail_msg("%s", rows[i].name);
-        in.may_refuse = true;
-        a = decide(in, &healthy, FAILOVER_BACKUP);
+        const struct admission a = decide(rows[i].in, &healthy, FAILOVER_BACKUP);
         if (a.reason != rows[i].reason || a.is_refusing != is_closed ||
-            a.is_unavailable != is_closed)
-            fail_msg("%s, with the setting", rows[i].name);
+            a.is_unfit != rows[i].is_unfit || (admission_text(&a)[0] != 0) != is_closed)
+            fail_msg("%s", rows[i].name);
     }
 }
 
@@ -77,7 +70,7 @@ static void a_drained_node_refuses_only_while_another_serves(void **state)
          FAILOVER_BACKUP,
          false},
     };
-    const struct admission_input in = {.is_drained = true, .may_refuse = true};
+    const struct admission_input in = {.is_drained = true};
     (void)state;
     for (size_t i = 0; i < COUNT_OF(rows); i++) {
         const struct admission a = decide(in, &rows[i].other, rows[i].state);

@@ -268,33 +268,30 @@ static void lifting_a_penalty_exempts_one_account_of_a_throttled_ip(void **state
     auth_penalty_free(g);
 }
 
-static void an_ip_learns_few_homes(void **state)
+static void an_ip_that_guesses_names_learns_no_homes(void **state)
 {
     static const struct {
-        const char *name, *account, *from;
+        const char *name, *unknown, *from;
         uint64_t now_ms;
         bool is_allowed;
     } rows[] = {
         {"the first", "a@x", "192.0.2.1", 1, true},
         {"a repetition is free", "a@x", "192.0.2.1", 2, true},
-        {"the second", "b@x", "192.0.2.1", 3, true},
-        {"the third", "c@x", "192.0.2.1", 4, false},
-        {"a known one still works", "a@x", "192.0.2.1", 5, true},
+        {"the second", "b@x", "192.0.2.1", 3, false},
         {"another IP", "c@x", "192.0.2.2", 6, true},
-        {"a refusal does not extend the period", "c@x", "192.0.2.1", AUTH_PENALTY_FORGET_MS,
+        {"a further one does not extend the period", "c@x", "192.0.2.1", AUTH_PENALTY_FORGET_MS,
          false},
         {"the next period", "c@x", "192.0.2.1", AUTH_PENALTY_FORGET_MS + 1, true},
         {"trusted", "a@x", "10.0.0.1", AUTH_PENALTY_FORGET_MS + 1, true},
-        {"trusted", "b@x", "10.0.0.1", AUTH_PENALTY_FORGET_MS + 1, true},
-        {"trusted, the third", "c@x", "10.0.0.1", AUTH_PENALTY_FORGET_MS + 1, true},
+        {"trusted, the second", "b@x", "10.0.0.1", AUTH_PENALTY_FORGET_MS + 1, true},
     };
     struct auth_penalty *g = auth_penalty_new();
     (void)state;
     assert_int_equal(auth_penalty_trust_list(g, SPAN("10.0.0.0/8")), 0);
     for (size_t i = 0; i < COUNT_OF(rows); i++) {
         const struct sockaddr_storage peer = peer_at(rows[i].from);
-        if (auth_penalty_may_refer(g, span_text(rows[i].account), &peer, 2, rows[i].now_ms) !=
-            rows[i].is_allowed)
+        auth_penalty_count_unknown(g, span_text(rows[i].unknown), &peer, 2, rows[i].now_ms);
+        if (auth_penalty_may_refer(g, &peer, 2, rows[i].now_ms) != rows[i].is_allowed)
             fail_msg("%s", rows[i].name);
     }
     assert_int_equal(asked(g, ALICE, "192.0.2.1", AUTH_PENALTY_FORGET_MS + 1), 0);
@@ -310,7 +307,7 @@ int main(void)
         cmocka_unit_test(password_spraying_from_one_ip_is_throttled),
         cmocka_unit_test(a_login_storm_behind_one_ip_is_not_delayed),
         cmocka_unit_test(failures_expire),
-        cmocka_unit_test(an_ip_learns_few_homes),
+        cmocka_unit_test(an_ip_that_guesses_names_learns_no_homes),
         cmocka_unit_test(an_ipv6_prefix_counts_as_one_address),
         cmocka_unit_test(the_table_is_bounded),
         cmocka_unit_test(networks_have_a_limit),

@@ -14,7 +14,7 @@ static void both_bindings_have_every_operation(void **state)
     const char *error = NULL;
     size_t count = 0;
     (void)state;
-    pws_wsdl_write(&text, "https://h/soap", true);
+    pws_wsdl_write(&text, "https://h/soap");
     assert_int_equal(xml_document_parse(strbuf_span(&text), &arena, &root, &error), 0);
     for (const struct xml_node *binding = xml_node_child(root, "binding", NULL); binding;
          binding = xml_node_next(binding, "binding", NULL), count++) {

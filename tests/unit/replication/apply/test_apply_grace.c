@@ -260,7 +260,7 @@ static void a_lower_period_waits_for_the_former_one(void **state)
     (void)state;
     set(READ_GRACE_SETTING, "6");
     pass_days(6);
-    set(READ_GRACE_SETTING, "");
+    set(READ_GRACE_SETTING, "0");
     set("archive.days", "1");
     pass_days(6);
     set("compliance.days", "9"); /* does not prolong it */

@@ -21,7 +21,7 @@
   ansible.builtin.command: "{{ presenced_ctl }} cluster wait --timeout {{ presenced_timeout }}"
   changed_when: false
 
-- name: Read the options of setup, because releases before 0.5.0 lack --recommended
+- name: Read the options of setup, because 0.6.0 lacks --recommended=false
   ansible.builtin.command: presencectl setup --help
   register: presenced_setup_help
   changed_when: false
@@ -35,7 +35,7 @@
     cmd: >-
       {{ hostvars[presenced_full[0]].presenced_setup }} --domain {{ presenced_domain | quote }}
       --admin {{ presenced_admin | quote }} --password-stdin {{ '--secure' if presenced_secure | bool else '' }}
-      {{ '--recommended' if presenced_recommended | bool and '--recommended' in presenced_setup_help.stdout else '' }}
+      {{ '--recommended' if presenced_recommended | bool else '--recommended=false' if '--recommended [' in presenced_setup_help.stdout else '' }}
     stdin: "{{ presenced_admin_password }}"
   delegate_to: "{{ presenced_full | first | default(inventory_hostname) }}"
   register: presenced_result

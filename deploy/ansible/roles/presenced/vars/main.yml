@@ -25,7 +25,7 @@ presenced_base_config:
   tls:
     cert: "{{ presenced_prefix }}{{ '.tls.pem' if presenced_cert_file else '.pem' }}"
     key: "{{ presenced_prefix }}{{ '.tls.pem' if presenced_cert_file else '.key' }}"
-  listeners: "{{ {'admin': {'public': true}} | combine({'sip': {'enabled': false}} if presenced_secure | bool else {}) }}"
+  listeners: "{{ {'admin': {'public': true}, 'sip': {'enabled': not presenced_secure | bool}} }}"
 presenced_config: "{{ presenced_base_config | combine(presenced_node, {'name': presenced_name}, recursive=true) }}"
 # Releases before 0.5.0 refuse the key.
 presenced_defers: "{{ presenced_defer_upgrade | bool and presenced_program.stdout.split()[-1].split('+')[0] is version('0.5.0', '>=') }}"

@@ -3,6 +3,7 @@
 
 #include "base/util/err.h"
 #include "cluster/services/config/cluster_settings.h"
+#include "proto/config/setting_history.h"
 #include "replication/state/statedb_disk.h"
 #include "replication/state/statedb_flush.h"
 #include "replication/state/statedb_memo.h"
@@ -136,9 +137,24 @@ static void an_installed_snapshot_brings_its_settings(void **state)
     store_close(&s);
 }
 
+static void the_history_has_the_present_defaults(void **state)
+{
+    (void)state;
+    for (size_t n = 0; setting_history_at(n); n++) {
+        const struct setting_history *row = setting_history_at(n);
+        const struct settings_key *key =
+            settings_find(&cluster_settings_table, span_text(row->name));
+        assert_ptr_equal(setting_history_find(row->name), row);
+        assert_int_equal(key == NULL, setting_history_retired(row->name) != NULL);
+        if (key)
+            assert_string_equal(key->standard, row->present);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_history_has_the_present_defaults),
         cmocka_unit_test(only_a_changed_setting_is_parsed_again),
         cmocka_unit_test(a_read_error_leaves_the_last_good_settings),
         cmocka_unit_test(stores_in_one_thread_keep_their_own),

@@ -293,6 +293,8 @@ static void directed_presence_is_undone(void **state)
 static void a_subscription_is_requested_and_approved(void **state)
 {
     struct test *t = *state;
+    t->w.settings.roster_auto_accept = false;
+    imworld_set(&t->w, "roster.auto_accept", "false");
     sign_in(&t->a, &t->w, "alice", "x");
     session_want_roster(t->a.session);
     imclient_show(&t->a, PRESENCE_SUBSCRIBE, 0, BOB);

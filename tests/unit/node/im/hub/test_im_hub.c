@@ -219,6 +219,9 @@ static void a_watcher_requests_a_subscription_and_follows_its_state(void **state
 {
     (void)state;
     struct watcher w = {.subscriber = SPAN(CAROL), .changed = watcher_changed};
+    test->c.nodes[N1].settings.roster_auto_accept = false;
+    imcluster_share_settings(&test->c);
+    imworld_set(&test->c.nodes[N1], "roster.auto_accept", "false");
     imcluster_sign_in(&test->c, &test->a, N1, "alice", "x");
     watcher_start(hubs[N2], &w, SPAN(ALICE));
     assert_int_equal(w.permission, WATCHER_PENDING);

@@ -78,7 +78,7 @@ static int setup(void **state)
     for (int i = 0; i < IMCLUSTER_NODES; i++)
         im_set_peered(t->c.nodes[i].im);
     imworld_befriend(w, ALICE, ZOE);
-    w->settings.has_temporary_presence = true;
+    w->settings.roster_auto_accept = false;
     imcluster_share_settings(&t->c);
     peer.w = w;
     snapshot = 1;

@@ -82,6 +82,7 @@ static unsigned times(const struct xmppclient *c, const char *text)
 static void a_new_occupant_gets_presence_history_and_subject_in_order(void **state)
 {
     (void)state;
+    imworld_set(&world, "rooms.default_non_anonymous", "false");
     open_room("");
     say(&alice, ROOM, "groupchat", "earlier");
     xmppclient_wants(&alice, ">earlier<");

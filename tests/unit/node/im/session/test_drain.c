@@ -8,11 +8,11 @@
 
 enum { MOMENT_MS = 2 * DRAIN_TICK_MS };
 
-static void second_becomes(struct test *t, enum admission_reason reason, bool is_refusing)
+static void second_becomes(struct test *t, enum admission_reason reason)
 {
     struct im *im = t->c.nodes[N2].im;
     for (unsigned i = 0; i < im->config.worker_count; i++)
-        drain_set(im, i, &(struct admission){.reason = reason, .is_refusing = is_refusing});
+        drain_set(im, i, &(struct admission){.reason = reason});
 }
 
 static struct drain *drain_of(struct test *t, const char *user)
@@ -28,7 +28,7 @@ static void clients_resume_on_another_node(void **state)
     imclient_bind(&t->carol, &t->c.nodes[N2], "carol", "z"); /* has no stream management */
     imclient_await(&t->a, "P " BOB "/y available 0");
 
-    second_becomes(t, ADMISSION_DRAINED, false);
+    second_becomes(t, ADMISSION_DRAINED);
     IMWORLD_UNTIL(&t->c.nodes[N1], t->b.is_ended && t->carol.is_ended);
     assert_int_equal(t->b.end, SESSION_END_ELSEWHERE);
     assert_int_equal(t->carol.end, SESSION_END_SHUTDOWN);
@@ -43,23 +43,22 @@ static void clients_resume_on_another_node(void **state)
     assert_int_equal(imclient_times(&t->a, "P " BOB "/y unavailable"), 0);
 }
 
-static void a_client_that_returns_after_the_grace_period_is_served(void **state)
+static void a_late_client_that_cannot_resume_is_served(void **state)
 {
     struct test *t = *state;
     imclient_bind(&t->b, &t->c.nodes[N2], "bob", "y");
-    second_becomes(t, ADMISSION_DRAINED, false);
+    second_becomes(t, ADMISSION_DRAINED);
     IMWORLD_UNTIL(&t->c.nodes[N1], t->b.is_ended);
 
     drain_of(t, BOB)->since_ms -= DRAIN_GRACE_MS;
-    imcluster_sign_in(&t->c, &t->b2, N2, "bob", "y");
+    imclient_bind(&t->b2, &t->c.nodes[N2], "bob", "y");
+    imcluster_sign_in(&t->c, &t->a, N2, "alice", "x");
+    IMWORLD_UNTIL(&t->c.nodes[N1], t->a.is_ended); /* she can resume on another node */
     const uint64_t until_ms = monoclock_ms() + MOMENT_MS;
     IMWORLD_UNTIL(&t->c.nodes[N1], monoclock_ms() > until_ms);
     assert_false(t->b2.is_ended);
 
-    second_becomes(t, ADMISSION_DRAINED, true); /* a node that refuses makes no exception */
-    IMWORLD_UNTIL(&t->c.nodes[N1], t->b2.is_ended);
-
-    second_becomes(t, ADMISSION_OPEN, false);
+    second_becomes(t, ADMISSION_OPEN);
     IMWORLD_UNTIL(&t->c.nodes[N1], drain_of(t, BOB)->since_ms == 0);
 }
 
@@ -68,7 +67,7 @@ static void clients_stay_if_no_other_node_is_reachable(void **state)
     struct test *t = *state;
     imcluster_sign_in(&t->c, &t->b, N2, "bob", "y");
     imcluster_link_all(&t->c, N2, false);
-    second_becomes(t, ADMISSION_DRAINED, false);
+    second_becomes(t, ADMISSION_DRAINED);
     IMWORLD_UNTIL(&t->c.nodes[N1], drain_of(t, BOB)->since_ms != 0);
     const uint64_t until_ms = monoclock_ms() + MOMENT_MS;
     IMWORLD_UNTIL(&t->c.nodes[N1], monoclock_ms() > until_ms);
@@ -82,7 +81,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(clients_resume_on_another_node, imcluster_setup,
                                         imcluster_teardown),
-        cmocka_unit_test_setup_teardown(a_client_that_returns_after_the_grace_period_is_served,
+        cmocka_unit_test_setup_teardown(a_late_client_that_cannot_resume_is_served,
                                         imcluster_setup, imcluster_teardown),
         cmocka_unit_test_setup_teardown(clients_stay_if_no_other_node_is_reachable,
                                         imcluster_setup, imcluster_teardown),

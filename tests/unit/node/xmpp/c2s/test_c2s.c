@@ -292,29 +292,13 @@ static void clients_learn_of_the_other_node(void **state)
     caller_leave(&c);
 }
 
-static void a_drained_node_redirects_clients(void **state)
+static void a_login_that_a_drain_overtakes_is_finished(void **state)
 {
     struct caller c;
     (void)state;
     two_nodes(FAILOVER_IDLE, FAILOVER_NORMAL);
     admission = (struct admission){.reason = ADMISSION_DRAINED, .is_refusing = true};
     caller_sign_in(&c); /* it was accepted before the port closed */
-    caller_leave(&c);
-
-    admission.is_refusing = false;
-    caller_connect(&c);
-    caller_send(&c, HEADER);
-    caller_wants(&c, "id=");
-    caller_wants(&c,
-                 "<stream:error><see-other-host "
-                 "xmlns='urn:ietf:params:xml:ns:xmpp-streams'>192.0.2.2:3</see-other-host>");
-    caller_wants_end(&c);
-    caller_leave(&c);
-    caller_sign_in(&c); /* no other node is known */
-    caller_leave(&c);
-
-    two_nodes(FAILOVER_IDLE, FAILOVER_DOWN);
-    caller_sign_in(&c);
     caller_leave(&c);
 }
 
@@ -362,7 +346,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(logins_are_rate_limited, c2s_setup, c2s_teardown),
         cmocka_unit_test_setup_teardown(clients_learn_of_the_other_node, c2s_setup,
                                         c2s_teardown),
-        cmocka_unit_test_setup_teardown(a_drained_node_redirects_clients, c2s_setup,
+        cmocka_unit_test_setup_teardown(a_login_that_a_drain_overtakes_is_finished, c2s_setup,
                                         c2s_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -124,10 +124,11 @@ static void a_token_login_sets_no_password(void **state)
     xmppclient_uses_token = true;
     xmppclient_sign_in(&phone, &world, "alice", "phone");
     xmppclient_uses_token = false;
-    xmppclient_send(&phone, "<iq type='set' id='p'>" CHANGE("alice", "first") "</iq>");
+    xmppclient_send(&phone,
+                    "<iq type='set' id='p'>" CHANGE("alice", "first quiet harbour") "</iq>");
     xmppclient_wants(&phone, "<not-authorized ");
     xmppclient_settle(&phone);
-    assert_int_equal(stored_iterations("first", &is_it), 0);
+    assert_int_equal(stored_iterations("first quiet harbour", &is_it), 0);
 }
 
 /* The requesting stream stays open; the user's other streams are closed. */
@@ -154,17 +155,19 @@ static void later_writes_wait_for_the_password_change(void **state)
     (void)state;
     xmppclient_sign_in(&phone, &world, "alice", "phone");
     poolplug_hold(&plug, &world, xmppclient_pool);
-    xmppclient_send(&phone, "<iq type='set' id='p'>" CHANGE("alice", "new") "</iq>");
+    xmppclient_send(&phone,
+                    "<iq type='set' id='p'>" CHANGE("alice", "new quiet harbour") "</iq>");
     xmppclient_send(&phone, "<iq type='set' id='i'><query xmlns='jabber:iq:roster'><item "
                             "jid='e@e.example'/></query></iq>");
-    xmppclient_send(&phone, "<iq type='set' id='q'>" CHANGE("alice", "newer") "</iq>");
+    xmppclient_send(&phone,
+                    "<iq type='set' id='q'>" CHANGE("alice", "newer quiet harbour") "</iq>");
     xmppclient_wants(&phone,
                      "id='q' type='error'><error type='wait' code='500'><resource-constraint ");
     xmppclient_settle(&phone);
     poolplug_release(&plug, &world);
     xmppclient_wants(&phone, "id='p' type='result'");
     xmppclient_wants(&phone, "id='i' type='result'");
-    assert_password("new");
+    assert_password("new quiet harbour");
 }
 
 /* The pool's queue is full, so the client gets resource-constraint and retries. */
@@ -174,16 +177,18 @@ static void a_busy_pool_refuses(void **state)
     xmppclient_sign_in(&phone, &world, "alice", "phone");
     xmppclient_sign_in(&desk, &world, "bob", "desk");
     poolplug_hold(&plug, &world, xmppclient_pool);
-    xmppclient_send(&desk, "<iq type='set' id='b'>" CHANGE("bob", "new") "</iq>");
+    xmppclient_send(&desk, "<iq type='set' id='b'>" CHANGE("bob", "new quiet harbour") "</iq>");
     xmppclient_settle(&desk);
-    xmppclient_send(&phone, "<iq type='set' id='p'>" CHANGE("alice", "new") "</iq>");
+    xmppclient_send(&phone,
+                    "<iq type='set' id='p'>" CHANGE("alice", "new quiet harbour") "</iq>");
     xmppclient_wants(&phone,
                      "id='p' type='error'><error type='wait' code='500'><resource-constraint ");
     poolplug_release(&plug, &world);
     xmppclient_wants(&desk, "id='b' type='result'");
-    xmppclient_send(&phone, "<iq type='set' id='p2'>" CHANGE("alice", "new") "</iq>");
+    xmppclient_send(&phone,
+                    "<iq type='set' id='p2'>" CHANGE("alice", "new quiet harbour") "</iq>");
     xmppclient_wants(&phone, "id='p2' type='result'");
-    assert_password("new");
+    assert_password("new quiet harbour");
 }
 
 /* The stream is lost before the verifiers are derived. The password is unchanged, and the
@@ -198,7 +203,8 @@ static void a_lost_stream_changes_nothing(void **state)
     xmppclient_wants(&phone, "id='");
     (void)snprintf(id, sizeof(id), "%.32s", phone.wire.data + phone.read);
     poolplug_hold(&plug, &world, xmppclient_pool);
-    xmppclient_send(&phone, "<iq type='set' id='p'>" CHANGE("alice", "new") "</iq>");
+    xmppclient_send(&phone,
+                    "<iq type='set' id='p'>" CHANGE("alice", "new quiet harbour") "</iq>");
     xmppclient_settle(&phone);
     xmppclient_leave(&phone, false);
     poolplug_release(&plug, &world);
@@ -210,7 +216,7 @@ static void a_lost_stream_changes_nothing(void **state)
     assert_int_equal(desk.h, 2);
     xmppclient_wants(&desk,
                      "id='p' type='error'><error type='wait' code='500'><resource-constraint ");
-    assert_int_equal(stored_iterations("new", &is_it), 0);
+    assert_int_equal(stored_iterations("new quiet harbour", &is_it), 0);
 }
 
 /* The account is removed while the new verifiers are being derived. */
@@ -220,7 +226,8 @@ static void an_ended_session_changes_nothing(void **state)
     (void)state;
     xmppclient_sign_in(&phone, &world, "alice", "phone");
     poolplug_hold(&plug, &world, xmppclient_pool);
-    xmppclient_send(&phone, "<iq type='set' id='p'>" CHANGE("alice", "new") "</iq>");
+    xmppclient_send(&phone,
+                    "<iq type='set' id='p'>" CHANGE("alice", "new quiet harbour") "</iq>");
     xmppclient_settle(&phone);
     removal.user = (char *)ALICE;
     imworld_commit(&world, STORE_COMMAND(USER_REMOVE, user_remove, &removal));

@@ -84,6 +84,8 @@ static const struct input_case delivered[] = {
 static void valid_stanzas_are_delivered(void **state)
 {
     (void)state;
+    world.settings.roster_auto_accept = false;
+    imworld_set(&world, "roster.auto_accept", "false");
     for (size_t i = 0; i < COUNT_OF(delivered); i++) {
         const struct input_case *c = &delivered[i];
         xmppclient_forget(&bob);

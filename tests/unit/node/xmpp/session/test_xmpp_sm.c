@@ -18,7 +18,7 @@ enum { SILENCE_MS = 600000, OVERDUE_MS = 60000 }; /* as in cluster_settings_rese
 /* A request that does not complete until the pool is released. */
 #define SLOW                                                                                   \
     "<iq type='set' id='slow'><query xmlns='jabber:iq:register'><username>alice</username>"    \
-    "<password>new</password></query></iq>"
+    "<password>new quiet harbour</password></query></iq>"
 
 static struct imworld world;
 static struct xmppclient a, b;
@@ -324,9 +324,7 @@ static void a_missing_ack_detaches_the_session(void **state)
 
 static void use_pings(bool has_archive)
 {
-    world.settings.pings_clients = true;
     world.settings.has_archive = has_archive;
-    imworld_set(&world, "xmpp.client_ping", "true");
     xmppclient_sign_in(&b, &world, "bob", "y");
 }
 
@@ -431,25 +429,15 @@ static void stream_management_replaces_the_ping(void **state)
     xmppclient_lacks(&a, CONFIRM);
 }
 
-static void no_ping_follows_an_archived_message(void **state)
+static void an_unconfirmed_archived_message_comes_again(void **state)
 {
     (void)state;
     use_pings(true);
     receive("first");
     xmppclient_wants(&a, "<stanza-id xmlns='urn:xmpp:sid:0' by='" ALICE "'");
-    assert_int_equal(times_written(CONFIRM), 0);
+    xmppclient_wants(&a, CONFIRM);
     log_in_again(false);
-    assert_int_equal(times_written("<body>first<"), 0);
-}
-
-static void no_ping_follows_by_default(void **state)
-{
-    (void)state;
-    world.settings.has_archive = false;
-    imworld_set(&world, "archive.enabled", "false");
-    xmppclient_sign_in(&b, &world, "bob", "y");
-    receive("first");
-    assert_int_equal(times_written(CONFIRM), 0);
+    assert_int_equal(times_written("<body>first<"), 1);
 }
 
 /* ---- Keepalive --------------------------------------------------------------------------- */
@@ -504,8 +492,7 @@ int main(void)
         ROW(the_end_of_the_stream_confirms_without_an_answer),
         ROW(an_unanswered_ping_ends_the_session),
         ROW(stream_management_replaces_the_ping),
-        ROW(no_ping_follows_an_archived_message),
-        ROW(no_ping_follows_by_default),
+        ROW(an_unconfirmed_archived_message_comes_again),
         ROW(a_silent_client_is_pinged),
         ROW(a_silent_client_with_acks_gets_an_ack_request),
     };

@@ -2,6 +2,9 @@
 /* Removing uploaded files: the commands, the message that a file goes with, and the level. */
 #include "tests/support/roomcase.h"
 
+#include "replication/apply/apply_trim.h"
+#include "replication/apply/chat/apply_file.h"
+#include "replication/raft/level.h"
 #include "replication/read/read_upload.h"
 #include "tests/support/failing_reads.h"
 
@@ -10,31 +13,26 @@
 
 static struct store store, *const s = &store;
 
-static void set(const char *name, const char *value)
-{
-    Store__SettingSet c = STORE__SETTING_SET__INIT;
-
-    c.name = store_text(s, name);
-    c.value = store_text(s, value);
-    (void)store_apply(s, STORE_COMMAND(SETTING_SET, setting_set, &c));
-}
-
-static void begin(bool is_upgraded, const char *grace_days)
+static void grant(const char *id)
 {
     Store__ComplianceFile file = STORE__COMPLIANCE_FILE__INIT;
     Store__UploadGrant c = STORE__UPLOAD_GRANT__INIT;
 
-    store_populate(s);
-    if (is_upgraded)
-        (void)store_upgrade(s);
-    set(READ_UPLOAD_FOLLOW_SETTING, "true");
-    set(READ_GRACE_SETTING, grace_days);
-    file.id = store_text(s, ID);
+    file.id = store_text(s, id);
     c.user = store_text(s, STORE_ALICE);
     c.size = 1;
     c.day_max = UINT32_MAX;
     c.file = &file;
     (void)store_apply(s, STORE_COMMAND(UPLOAD_GRANT, upload_grant, &c));
+}
+
+static void begin(bool is_upgraded, const char *grace_days)
+{
+    store_populate(s);
+    store_set(s, READ_GRACE_SETTING, grace_days);
+    if (is_upgraded)
+        (void)store_upgrade(s);
+    grant(ID);
 }
 
 static void put(const char *from, const char *to, const char *id, const char *body)
@@ -104,7 +102,7 @@ static void a_removed_file_waits_for_the_grace_period(void **state)
 static void without_a_grace_period_a_removal_is_final(void **state)
 {
     (void)state;
-    begin(true, "");
+    begin(true, "0");
     (void)CHANGE(REMOVE, ID);
     expect(READ_UPLOAD_ERASED);
     store_close(s);
@@ -129,11 +127,51 @@ static void only_the_uploaders_first_message_takes_the_file(void **state)
     }
 }
 
+/* Other files fill the first step of the scan. */
+static void an_upgrade_removes_the_file_of_a_retracted_message(void **state)
+{
+    (void)state;
+    store_populate(s);
+    (void)store_announce(s, 1, LEVEL_SAFE_DEFAULTS - 1);
+    for (unsigned n = 0; n < APPLY_FILE_SCAN_FIRST; n++) {
+        char id[sizeof(ID)];
+        (void)snprintf(id, sizeof(id), "%032x", n);
+        grant(id);
+    }
+    grant(ID);
+    put(STORE_ALICE "/a", STORE_BOB, "first", LINK);
+    put(STORE_ALICE "/a", STORE_BOB, "r1", RETRACT("first"));
+    expect(READ_UPLOAD_VALID);
+    (void)store_announce(s, 2, LEVEL_SAFE_DEFAULTS);
+    for (unsigned n = 0; n < APPLY_TRIM_EVERY; n++)
+        store_set(s, "log.level", "info");
+    expect(READ_UPLOAD_REMOVED);
+    assert_int_equal(CHANGE(RESTORE, ID), STORE__RESULT__OUTCOME__DONE);
+    store_close(s);
+}
+
+static void only_a_file_without_an_archived_message_expires_with_the_archive(void **state)
+{
+    (void)state;
+    begin(true, "");
+    for (int is_sent = 0; is_sent < 2; is_sent++) {
+        READ_OWNED Store__UploadRow *row = NULL;
+        assert_int_equal(read_upload(store_view(s), SPAN(ID), &row), 1);
+        assert_int_equal(read_upload_days(row, 0, 90), is_sent ? 0 : 90);
+        assert_int_equal(read_upload_days(row, 30, 90), 30);
+        put(STORE_ALICE "/a", STORE_BOB, "first", LINK);
+    }
+    assert_int_equal(read_upload_days(NULL, 0, 90), 0);
+    store_close(s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_removed_file_waits_for_the_grace_period),
         cmocka_unit_test(without_a_grace_period_a_removal_is_final),
+        cmocka_unit_test(an_upgrade_removes_the_file_of_a_retracted_message),
+        cmocka_unit_test(only_a_file_without_an_archived_message_expires_with_the_archive),
         cmocka_unit_test(only_the_uploaders_first_message_takes_the_file)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -355,7 +355,7 @@ static void begin(uint64_t seed)
     prng_seed(&m.prng, seed);
     store_open(s);
     (void)store_init(s);
-    (void)store_upgrade(s);
+    store_upgrade_without_grace(s);
     m.begin_us = s->stamp_us - UINT64_C(20) * STORE_SECOND_US;
     for (size_t user = 0; user < USERS; user++) {
         m.addresses[user] = numbered("@demo.example", user);

@@ -87,7 +87,7 @@ static void the_rows_of_expired_files_are_deleted(void **state)
     struct store s;
     (void)state;
     store_populate(&s);
-    (void)store_upgrade(&s);
+    store_upgrade_without_grace(&s);
     grant_file(&s, STORE_ALICE, "file-old", 3);
     s.stamp_us += 5 * 86400ULL * STORE_SECOND_US;
     grant_file(&s, STORE_ALICE, "file-new", 0);
