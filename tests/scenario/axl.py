@@ -193,7 +193,8 @@ def user_groups_are_roles():
 
     api = "Admin-3rd Party API"
     both = groups("Standard CTI Enabled", "Standard AXL Read Only API Access")
-    axl().addAppUser(appUser={"userid": "cti", "password": "a-long-one", "associatedGroups": both})
+    secret = "a rather long one"
+    axl().addAppUser(appUser={"userid": "cti", "password": secret, "associatedGroups": both})
     expect(roles() == ["axl-read-only"])
     member = {"member": {"userId": "cti"}}
     axl().updateUserGroup(name=api, addMembers=member)
@@ -206,7 +207,7 @@ def user_groups_are_roles():
     expect(values(query) == [[api], ["Standard AXL Read Only API Access"]])
     axl().updateUserGroup(name=api, removeMembers=member)
     expect(roles() == ["axl-read-only"])
-    expect_fault("read-only", Axl(node(), "cti", "a-long-one").updateUserGroup, name=api,
+    expect_fault("read-only", Axl(node(), "cti", secret).updateUserGroup, name=api,
                  addMembers=member)  # fmt: skip
     absent = {"member": {"userId": "absent"}}
     expect_fault("absent was not found", axl().updateUserGroup, name=api, addMembers=absent)
@@ -256,20 +257,21 @@ def t25_steps_name_their_prerequisite():
 @case
 def an_added_user_logs_in():
     name = '<O\'Neil> & "Søn"'
-    uuid = axl().addUser(user={"userid": "oscar", "lastName": name, "password": "first"}).text
-    expect(not can_sign_in(node(), "oscar", "first"), "IM is on without imAndPresenceEnable")
+    first = "the first one"
+    uuid = axl().addUser(user={"userid": "oscar", "lastName": name, "password": first}).text
+    expect(not can_sign_in(node(), "oscar", first), "IM is on without imAndPresenceEnable")
     axl().updateUser(uuid=uuid, imAndPresenceEnable=True, password="")
-    expect(can_sign_in(node(), "oscar", "first"))
+    expect(can_sign_in(node(), "oscar", first))
     user = axl().getUser(uuid=uuid.lower().strip("{}")).find("user")
     expect(user.get("uuid") == uuid and user.findtext("lastName") == name)
     expect(user.findtext("password") == "")
-    for password, verdict in (("first", "true"), ("second", "false"), ("", "false")):
+    for password, verdict in ((first, "true"), ("second", "false"), ("", "false")):
         answer = axl().doAuthenticateUser(userid="OSCAR", password=password)
         expect(answer.findtext("userAuthenticated") == verdict, password)
     axl().updateUser(userid="oscar", newUserid="oskar", lastName="")
     expect(ctl_json(node(), "enduser", "show", "oskar")["lastName"] == "")
     expect(axl().removeUser(userid="oskar").text == uuid)
-    expect(not can_sign_in(node(), "oscar", "first"))
+    expect(not can_sign_in(node(), "oscar", first))
 
 
 @case

@@ -60,9 +60,10 @@ def start_site():
     telephony.ctl("profile", "add", "central", "--im-primary", n1.name, "--im-secondary", n2.name,
                   "--default")
     tokens.enable(telephony)
-    telephony.ctl("appuser", "add", "axl", "--role", "axl", "--password-stdin", stdin=PASSWORD.format("axl"))
+    secret = PASSWORD.format("axl")
+    telephony.ctl("appuser", "add", "axl", "--role", "axl", "--password-stdin", stdin=secret)
     n1.ctl("telephony", "add", "t1", "--address", telephony.address, "--axl-user", "axl",
-           "--axl-password-stdin", "--ca-certificate", n1.pki / "ca.pem", stdin=PASSWORD.format("axl"))
+           "--axl-password-stdin", "--ca-certificate", n1.pki / "ca.pem", stdin=secret)
     tokens.wait_for_keys(n1)
     return types.SimpleNamespace(central=central, nodes=central.nodes, t1=telephony, slapd=slapd)
 

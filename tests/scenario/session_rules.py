@@ -484,7 +484,7 @@ def password_change_closes_streams():
     server().ctl("user", "passwd", a, "--password-stdin", stdin="quite another\n")
     expect(stream_error(live) == "not-authorized", "the live stream")
     again = Wire(server(), True)
-    again.login(a, "another")
+    again.login(a, "quite another")
     answer = again.resume(detached.sm_id, detached.received)
     expect(answer.tag == SM + "failed", show(answer))
 
