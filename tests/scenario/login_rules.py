@@ -381,6 +381,14 @@ def a_client_is_limited_to_its_scopes():
     t1.ctl("oauthclient", "add", "limited", "--redirect-uri", tokens.REDIRECT_URI)
     earlier = authorize("alice", "presence.read")
     expect(opened_by(earlier["access_token"]) == every and has_commands(authorize("root", "")))
+    for scope, wanted in (("uds", {"uds"}), ("openid xmpp", {"xmpp"}),
+                          ("uds UnifiedCommunications:readwrite", every)):
+        issued = authorize("alice", scope)
+        fresh = tokens.http(t1, "POST", tokens.TOKEN, data={
+            "grant_type": "refresh_token", "client_id": "limited",
+            "refresh_token": issued["refresh_token"]}).json()
+        for one in (issued, fresh):
+            expect(opened_by(one["access_token"]) == wanted, "the requested scope", scope)
     done = t1.ctl("oauthclient", "update", "limited", *(f"--scope={name}" for name in every))
     expect("earlier tokens are revoked" in done.stdout + done.stderr, done)
     sync()

@@ -14,6 +14,14 @@ const char *oauth_scope_of(const Admin__OauthClient *client, struct arena *arena
     return text.size ? arena_text(arena, strbuf_span(&text)) : "";
 }
 
+const char *oauth_scope_limit(const char *scope)
+{
+    const bool names_one = word_list_has(scope, SPAN("xmpp")) ||
+                           word_list_has(scope, SPAN("soap")) ||
+                           word_list_has(scope, SPAN("uds"));
+    return names_one && !word_list_has(scope, SPAN(OAUTH_SCOPE_ALL)) ? scope : NULL;
+}
+
 bool oauth_scope_allows(const char *limit, enum login_event_protocol protocol)
 {
     static const char *const needed[] = {

@@ -229,7 +229,7 @@ static bool authorize_issue_token(struct oauth_call *call, struct jwt_claims *cl
     cluster_settings_get(&settings, call->view);
     const uint64_t lifetime_s = settings.oauth_access_token_lifetime_ms / 1000;
     if (!claims->scope[0])
-        claims->scope = OAUTH_CALL_SCOPE;
+        claims->scope = OAUTH_SCOPE_ALL;
     const char *token = auth_token_issue(auth_service_keyring(call->web->auth),
                                          JWT_TOKEN_ACCESS, claims, lifetime_s, call->arena);
     if (!token)
@@ -271,12 +271,10 @@ static void authorize_issue(struct oauth_call *call, const struct auth_account *
             : (struct jwt_login){.time_s = claims.login_ms / 1000, .amr = JWT_LOGIN_PASSWORD};
     claims.client_id = call->client->name;
     claims.scope = a->fields[FIELD_SCOPE].value;
-    if (call->client->n_scopes > 0) {
-        struct span asked = span_text(claims.scope);
-        if (word_list_next(&asked).size == 0)
-            claims.scope = oauth_scope_of(call->client, call->arena);
-        claims.limit = claims.scope;
-    }
+    struct span asked = span_text(claims.scope);
+    if (call->client->n_scopes > 0 && word_list_next(&asked).size == 0)
+        claims.scope = oauth_scope_of(call->client, call->arena);
+    claims.limit = oauth_scope_limit(claims.scope);
     if (!(authorize_is_implicit(call) ? authorize_issue_token(call, &claims)
                                       : authorize_issue_code(call, &claims)))
         authorize_redirect(call, "error", "temporarily_unavailable",

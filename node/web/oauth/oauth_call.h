@@ -16,7 +16,6 @@
 #define OAUTH_CALL_AUTHORIZE_PATH "/ssosp/oauth/authorize"
 #define OAUTH_CALL_TOKEN_PATH     "/ssosp/oauth/token"
 #define OAUTH_CALL_REVOKE_PATH    "/ssosp/oauth/revoke"
-#define OAUTH_CALL_SCOPE          "UnifiedCommunications:readwrite"
 
 /* Allocated in the request's arena, so the reply frees it. */
 struct oauth_call {

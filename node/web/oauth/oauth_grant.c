@@ -9,6 +9,7 @@
 #include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/edge/edge_policy.h"
 #include "cluster/services/grant/grant_revocation.h"
+#include "cluster/services/oauth/oauth_scope.h"
 #include "node/auth/single_use.h"
 #include "node/web/oauth/oauth_call.h"
 #include "replication/replica.h"
@@ -33,9 +34,9 @@ static void grant_issue(struct oauth_call *call, bool has_refresh_token, uint64_
     claims.login_ms = call->token.claims.login_ms;
     claims.login = call->token.claims.login;
     claims.provider = call->token.claims.provider;
-    claims.limit = call->token.claims.limit;
+    claims.limit = oauth_scope_limit(call->token.claims.scope);
     claims.client_id = call->client->name;
-    claims.scope = call->token.claims.scope[0] ? call->token.claims.scope : OAUTH_CALL_SCOPE;
+    claims.scope = call->token.claims.scope[0] ? call->token.claims.scope : OAUTH_SCOPE_ALL;
     const char *access =
         auth_token_issue(keyring, JWT_TOKEN_ACCESS, &claims, lifetime_s, call->arena);
     const char *refresh = NULL;

@@ -4,6 +4,7 @@
 #include "base/util/cleanup.h"
 #include "cluster/services/edge/edge_policy.h"
 #include "cluster/services/oauth/oauth_keys.h"
+#include "cluster/services/oauth/oauth_scope.h"
 #include "node/web/oauth/oauth_authorize.h"
 #include "node/web/oauth/oauth_call.h"
 #include "node/web/oauth/oauth_grant.h"
@@ -30,7 +31,7 @@ static void oauth_serve_metadata(struct httpd_request *request)
                   "response_types_supported", "code", "response_modes_supported", "query",
                   "grant_types_supported", "authorization_code", "refresh_token",
                   "code_challenge_methods_supported", "S256", "scopes_supported",
-                  OAUTH_CALL_SCOPE, "xmpp", "soap", "uds",
+                  OAUTH_SCOPE_ALL, "xmpp", "soap", "uds",
                   "token_endpoint_auth_methods_supported", methods,
                   "revocation_endpoint_auth_methods_supported", methods,
                   "authorization_response_iss_parameter_supported", 1));
