@@ -130,8 +130,8 @@ def users_who_leave_are_disabled_and_keep_their_data():
 def a_user_id_is_not_handed_to_another_entry():
     node().add_users("local")
     unit = Unit("reuse", ["local", "reused"])
-    ended(unit.sync(), created=1, updated=1)
     node().ctl("ldapauth", "update", "--enabled")
+    ended(unit.sync(), created=1, updated=1)
     slapd().delete(unit.dn("reused"))
     slapd().add(unit.person("reused", userPassword="successor"))
     expect(not can_sign_in(node(), "reused", "successor"), "the successor got the old account")

@@ -17,7 +17,7 @@ from released import RELEASE_0_3_0, released_build
 from rsyslog import Rsyslog
 from server import DOMAIN, PASSWORD, Cluster
 from slapd import GROUPS, SUFFIX, Slapd, entry, group, person, person_dn
-from wire import Wire
+from wire import Wire, can_sign_in
 
 ROSTER = "{jabber:iq:roster}"
 
@@ -273,6 +273,7 @@ def a_local_user_is_taken_over_only_on_order():
         "pat": "the mail address patricia@example.org",
     }
     node().add_users(*reasons, "same")
+    ctl("ldapauth", "update", "--enabled", "false")
     ctl("user", "role", "boss", "admin")
     ctl("archive", "keep", "hold", "witness")
     ctl("enduser", "update", "sam", "--first-name", "Samantha")
@@ -281,7 +282,11 @@ def a_local_user_is_taken_over_only_on_order():
     before = {name: user(node(), name) for name in reasons}
     unit = Unit("hires", [*reasons, "same", "hired"], "--sync-groups")
     slapd().add(unit.group("Hires", *reasons, "hired"))
-    for options, counts in (((), {"created": 1, "updated": 1}), (("--relink",), {"unchanged": 2})):
+    line = report(ended(unit.sync(), created=1, failed=5))[unit.dn("same")]
+    expect("ldapauth update --enabled" in line and can_sign_in(node(), "same", None), line)
+    ctl("ldapauth", "update", "--enabled")
+    for options, counts in (((), {"updated": 1, "unchanged": 1}),
+                            (("--relink",), {"unchanged": 2})):
         job = ended(unit.sync(*options), failed=4, **counts)
         for name, reason in reasons.items():
             line = report(job)[unit.dn(name)]

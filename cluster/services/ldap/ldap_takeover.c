@@ -3,6 +3,8 @@
 
 #include "base/util/cleanup.h"
 #include "cluster/services/directory/directory_sync.h"
+#include "cluster/services/ldap/ldap_source.h"
+#include "replication/read/read.h"
 
 static bool takeover_is_ordered(const Admin__JobCheckpoint *order, const Admin__EndUser *user)
 {
@@ -11,6 +13,17 @@ static bool takeover_is_ordered(const Admin__JobCheckpoint *order, const Admin__
             strcmp(order->take_over[i], user->address) == 0)
             return true;
     return false;
+}
+
+/* Also true if the account cannot be read. */
+static bool takeover_locks_out(const struct statedb_view *view, const Admin__EndUser *user)
+{
+    CLEANUP(arena_wipe) struct arena arena = {0};
+    READ_OWNED Store__UserRow *account = NULL;
+
+    return !ldap_source_authentication(view, &arena) &&
+           (read_user(view, span_text(user->address), &account) != 1 ||
+            account->n_verifiers > 0);
 }
 
 bool ldap_takeover_is_allowed(struct ldap_sync *s, const struct ldap_fetch_user *entry,
@@ -32,11 +45,20 @@ bool ldap_takeover_is_allowed(struct ldap_sync *s, const struct ldap_fetch_user 
     }
     if (user->scim_source[0])
         strbuf_printf(&why, ", the SCIM source %s", user->scim_source);
-    if (why.size > 0)
+    if (why.size > 0) {
         job_run_report(
             run, item, "error",
             "the local user %s has this user ID, and%s. For the same person, sync with "
             "--take-over %s; otherwise rename one of them",
             user->address, why.data + 1, user->name);
-    return why.size == 0;
+        return false;
+    }
+    if (!takeover_locks_out(run->view, user))
+        return true;
+    job_run_report(run, item, "error",
+                   "the local user %s has this user ID, and a password, which a sync deletes. "
+                   "First run ldapauth update --enabled; if the user needs no password, sync "
+                   "with --take-over %s",
+                   user->address, user->name);
+    return false;
 }
