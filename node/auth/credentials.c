@@ -14,6 +14,7 @@
 #include "cluster/services/credential/credential_policy.h"
 #include "cluster/services/directory/directory_domain.h"
 #include "cluster/services/directory/directory_home.h"
+#include "cluster/services/directory/directory_index.h"
 #include "cluster/services/directory/directory_user.h"
 #include "cluster/services/oauth/oauth_keys.h"
 #include "node/auth/auth_device.h"
@@ -224,6 +225,27 @@ bool credentials_takes_passwords(const struct credentials_context *context,
            credential_policy_allows_chat(view, CREDENTIAL_DEVICE_PASSWORD, peer, NULL);
 }
 
+/* Clients choose the strongest mechanism, so this leaves out those that would refuse the right
+ * password of any account. The offer precedes the user's name, and so reveals no account. */
+static unsigned credentials_usable_kinds(const struct statedb_view *view,
+                                         const struct sasl_exchange_offer *offer)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    struct directory_census_result census = directory_index_census(view, SPAN(""));
+
+    if ((census.kinds == SCRAM_VERIFIER_ALL && !census.has_synced) ||
+        !credential_policy_allows_chat(view, CREDENTIAL_PASSWORD, offer->peer, NULL))
+        return offer->kinds;
+    /* The stream of the default domain serves the users of all domains. */
+    const char *default_domain = directory_domain_default(view, &arena);
+    if (default_domain && !span_is(offer->domain, default_domain))
+        census = directory_index_census(view, offer->domain);
+    const unsigned common = offer->kinds & census.kinds;
+    if (!offer->has_plain) /* then nobody gains from an empty offer */
+        return common ? common : offer->kinds;
+    return census.has_synced && ldap_auth_is_enabled(view, NULL) ? 0 : common;
+}
+
 void credentials_offer(const struct credentials_context *context,
                        struct sasl_exchange_offer *offer)
 {
@@ -233,6 +255,7 @@ void credentials_offer(const struct credentials_context *context,
     offer->kinds = directory_domain_uses_ldap(view, offer->domain) ? 0 : SCRAM_VERIFIER_ALL;
     offer->kinds &= verifier_record_named(span_text(settings.auth_scram_mechanisms));
     offer->has_plain = settings.auth_plain;
+    offer->kinds = credentials_usable_kinds(view, offer);
     offer->has_oauth = settings.oauth_enabled || oauth_keys_has_sources(view);
     offer->has_vtg = true;
     offer->has_oauth &=

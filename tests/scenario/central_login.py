@@ -133,23 +133,29 @@ def same_user_id_with_another_directory_uri_is_another_person():
 @case
 def ldap_domain_offers_no_scram():
     node = site().nodes[0]
-    for domain, has_scram in ((CORP, False), (DOMAIN, True)):
+
+    def has_scram(domain):
         wire = tokens.opened(node, domain)
         wire.cut()
-        expect({"PLAIN", "OAUTHBEARER", "CISCO-VTG-TOKEN"} <= set(wire.mechanisms), wire.mechanisms)
-        expect(any("SCRAM" in name for name in wire.mechanisms) == has_scram, wire.mechanisms)
+        expect({"OAUTHBEARER", "CISCO-VTG-TOKEN"} <= set(wire.mechanisms), wire.mechanisms)
+        return any("SCRAM" in name for name in wire.mechanisms)
+
+    node.ctl("domain", "add", "local.test")
+    node.ctl("domain", "update", CORP, "--authentication", "local")
+    expect(not has_scram(CORP) and not has_scram(DOMAIN) and has_scram("local.test"))
     expect(attempt(node, plain("erin"), CORP) == "success")
     expect(attempt(node, plain("erin", "wrong"), CORP) == "not-authorized")
     expect(epas.try_login(node, "erin", PASSWORD.format("erin"))[0])
     for name, password in (("erin", ""), ("eri*", PASSWORD.format("erin"))):
         expect(not epas.try_login(node, name, password)[0], "accepted:", name, password)
     expect(list(findings(node)) == ["auth.mechanisms"], findings(node))
-    node.ctl("domain", "update", CORP, "--authentication", "local")
     node.ctl("setting", "set", "auth.plain", "false")
     found = findings(node)
+    expect(has_scram(CORP), "local users have no mechanism left")
     node.ctl("domain", "update", CORP, "--authentication", "ldap")
+    expect(not has_scram(CORP))
     node.ctl("setting", "set", "auth.plain", "true")
-    expect(set(found) == {"auth.scram", "auth.plain"} and address("erin") in str(found), found)
+    expect(set(found) == {"auth.plain"} and address("erin") in str(found), found)
 
 
 def fast_token(node, mechanism, message):

@@ -28,6 +28,7 @@ from ldap_tap import LdapTap
 from people import condition
 from provisioning import Axl, AxlFault, add_app_user, ctl_json
 from server import DOMAIN, PASSWORD, Cluster, Server, free_address
+from sip_site import setting
 from slapd import Slapd, person
 from upgrade_site import admin_call
 from webwire import WebWire
@@ -160,6 +161,12 @@ def plain(node, c, kind=Wire):
     return sasl(node, devices.plain(c.user, c.secret), kind)
 
 
+def scram(node, c):
+    """While PLAIN is offered, SCRAM is not, because of the directory's user."""
+    with setting(node, "auth.plain", "false"):
+        return devices.scram(node, c.user, c.secret)[0]
+
+
 def fast(node, c):
     return devices.fast_login(node, c.user, (c.agent, c.secret))
 
@@ -264,7 +271,7 @@ def password_change(node, c):
 
 FRONT_ENDS = {
     "A: XMPP with PLAIN": plain,
-    "B: XMPP with SCRAM": lambda node, c: devices.scram(node, c.user, c.secret)[0],
+    "B: XMPP with SCRAM": scram,
     "C: WebSocket": lambda node, c: plain(node, c, WebWire),
     "D: BOSH": lambda node, c: plain(node, c, BoshWire),
     "E: XMPP with FAST": fast,
@@ -370,7 +377,6 @@ def device_passwords_pass_the_edge_while_passwords_do_not():
     n1, proxy, all_of_them = site().n1, free_address(), credentials()
 
     def works():
-        scram = FRONT_ENDS["B: XMPP with SCRAM"]
         with coming_from(proxy):
             return [
                 bool(attempt(n1, all_of_them[name]))

@@ -148,15 +148,22 @@ def sha1_only_accounts_are_reported_and_upgraded():
     said = run(document(user("legacy")))
     expect("only some SCRAM mechanisms" in said, said)
     found = server().ctl("check", "auth", may_fail=True).stdout
-    expect("setting set auth.scram_mechanisms SCRAM-SHA-1" in found, found)
+    expect("are not offered" in found and "legacy" in found, found)
+
+    def scram():
+        return {m for m in offered() if "SCRAM" in m}
+    wait_for("an offer that the user can use", lambda: scram() == {"SCRAM-SHA-1"})
+    server().stop()
+    server().start()
+    expect(scram() == {"SCRAM-SHA-1"}, "the first offer after a start")
 
     def restricted():
-        expect({m for m in offered() if "SCRAM" in m} == {"SCRAM-SHA-1"}, offered())
-        expect("auth.verifiers" not in server().ctl("check", "auth", may_fail=True).stdout, "warns")
+        expect("not offered" not in server().ctl("check", "auth", may_fail=True).stdout, "warns")
     with_settings({"auth.scram_mechanisms": "SCRAM-SHA-1"}, restricted)
     expect(not can_sign_in(server(), "legacy", "wrong"), "a wrong password works")
     wire = client("legacy")
     wait_for("three verifiers", lambda: len(stored_mechanisms("legacy")) == 3)
+    wait_for("the full offer", lambda: len(scram()) == 3)
     expect(view.contacts(wire) == {}, "the session has ended")
     text = (server().folder / "one.xml").read_text()
     run(re.sub("<scram-credentials[^>]*SHA-(1|256)'.*?</scram-credentials>", "", text)

@@ -41,12 +41,14 @@ struct directory_index {
     struct pool *pool;
     struct strbuf entry_key, id_key, peer_key, home_key; /* prefixes of the observed keys */
 
-    struct rwlock changes_lock; /* held briefly, also by the replication thread */
-    struct hashmap changes;     /* addresses; without a domain: in the default one */
-    bool is_void;               /* all users must be read */
+    struct rwlock changes_lock;        /* held briefly, also by the replication thread */
+    struct hashmap changes;            /* addresses; without a domain: in the default one */
+    bool is_void;                      /* all users must be read */
+    struct directory_census published; /* a copy of `census`, while that changes */
 
     struct rwlock lock;
     struct hashmap records; /* by address */
+    struct directory_census census;
     struct term_table terms;
     struct directory_remote remote;
 };
@@ -136,6 +138,10 @@ static int index_read_again(struct directory_index *index, struct span address,
         free(record);
         return 0;
     }
+    if (former)
+        directory_census_count(&index->census, address, former->login, DIRECTORY_CENSUS_REMOVE);
+    if (record)
+        directory_census_count(&index->census, address, record->login, DIRECTORY_CENSUS_ADD);
     while (former && (term = index_next_term(former, term)))
         term_table_remove(&index->terms, term);
     free(hashmap_remove(&index->records, address));
@@ -152,6 +158,7 @@ static void index_clear(struct directory_index *index)
     for (size_t at = 0; hashmap_next(&index->records, &at, NULL, &record);)
         free(record);
     hashmap_done(&index->records);
+    directory_census_done(&index->census);
     term_table_done(&index->terms);
     directory_remote_done(&index->remote);
 }
@@ -219,6 +226,13 @@ static void index_read_name(struct span name, void *arg)
     arena_reset(&reading->arena);
 }
 
+static void index_publish_census(struct directory_index *index)
+{
+    rwlock_write(&index->changes_lock);
+    directory_census_copy(&index->published, &index->census);
+    rwlock_leave(&index->changes_lock);
+}
+
 /* Under index->lock. */
 static int index_catch_up(struct directory_index *index)
 {
@@ -244,6 +258,8 @@ static int index_catch_up(struct directory_index *index)
         index_read_name(name, &reading);
     if (is_void || hashmap_count(&changes) > 0)
         directory_remote_commit(&index->remote);
+    if ((is_void || hashmap_count(&changes) > 0) && rc >= 0 && reading.rc >= 0)
+        index_publish_census(index);
     hashmap_done(&changes);
     arena_done(&reading.arena);
     if (rc < 0 || reading.rc < 0)
@@ -264,6 +280,34 @@ void directory_index_refresh(struct directory_index *index)
     rwlock_write(&index->lock);
     (void)index_catch_up(index); /* the next search tries again, and reports the error */
     rwlock_leave(&index->lock);
+}
+
+struct directory_census_result directory_index_census(const struct statedb_view *view,
+                                                      struct span domain)
+{
+    struct directory_index *index = index_of(view);
+
+    if (!index)
+        return directory_census_of(&(struct directory_census){0}, domain);
+    rwlock_read(&index->changes_lock);
+    const struct directory_census_result result =
+        directory_census_of(&index->published, domain);
+    rwlock_leave(&index->changes_lock);
+    return result;
+}
+
+/* Logins begin before the index is built. After an error, that build completes the census. */
+static void index_take_first_census(struct directory_index *index)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+
+    READ_EACH (read_users, it, index->view, SPAN_NONE, SIZE_MAX, NULL) {
+        Admin__EndUser *entry = NULL;
+        if (directory_user_of_account(index->view, it.user, it.row, &arena, &entry) == 1)
+            directory_census_count(&index->published, it.user,
+                                   directory_login_facts(entry, it.row), DIRECTORY_CENSUS_ADD);
+        arena_reset(&arena);
+    }
 }
 
 struct directory_index *directory_index_new(const struct statedb_view *view,
@@ -287,6 +331,7 @@ struct directory_index *directory_index_new(const struct statedb_view *view,
     strbuf_add_u32be(&index->id_key, INDEX_USER_ID);
     read_peer_key(&index->peer_key, KEYSPACE_PEER_ENTRY, 0, SPAN_NONE);
     read_peer_key(&index->home_key, KEYSPACE_PEER_HOME, 0, SPAN_NONE);
+    index_take_first_census(index);
     statedb_observe(view, &index->observer);
     return index;
 }
@@ -296,6 +341,7 @@ void directory_index_free(struct directory_index *index)
     pool_free(index->pool);
     statedb_observe(index->view, NULL);
     index_clear(index);
+    directory_census_done(&index->published);
     hashmap_done(&index->changes);
     strbuf_done(&index->entry_key);
     strbuf_done(&index->id_key);

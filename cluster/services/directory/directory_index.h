@@ -12,7 +12,7 @@
 #pragma once
 
 #include "base/event/pool.h"
-#include "cluster/services/directory/directory_login.h"
+#include "cluster/services/directory/directory_census.h"
 #include "cluster/services/directory/directory_terms.h"
 
 struct directory_index;
@@ -53,6 +53,11 @@ bool directory_index_is_current(struct directory_index *index);
 void directory_index_refresh(struct directory_index *index);
 /* Has all users read again, after a change that the source depends on. */
 void directory_index_invalidate(struct directory_index *index);
+
+/* The census of the local users, as of the last refresh or search. It does not wait for one.
+ * Without an index, no account counts. */
+struct directory_census_result directory_index_census(const struct statedb_view *view,
+                                                      struct span domain);
 
 /* Runs a job on the index's thread, where callers take turns. Returns as pool_submit(). */
 int directory_index_submit(const struct statedb_view *view, struct pool_job *job,

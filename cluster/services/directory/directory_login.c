@@ -3,6 +3,7 @@
 
 #include "base/util/cleanup.h"
 #include "cluster/services/object/object_store.h"
+#include "proto/auth/verifier_record.h"
 #include "proto/rpc/object/kinds_ldap.h"
 #include "proto/rpc/object/kinds_sso.h"
 #include "proto/rpc/object/kinds_telephony.h"
@@ -13,7 +14,8 @@ struct directory_login_facts directory_login_facts(const Admin__EndUser *entry,
     return (struct directory_login_facts){
         .blocker = (uint8_t)login_reason_of_entry(entry),
         .role = (uint8_t)rpc_table_role_parse(span_text(account->role)),
-        .has_password = account->n_verifiers > 0,
+        .verifier_kinds =
+            (uint8_t)verifier_record_kinds(account->verifiers, account->n_verifiers),
         .is_synced = entry->ldap_directory[0]};
 }
 
@@ -39,7 +41,8 @@ enum login_reason directory_login_state(struct directory_login_facts facts,
 {
     if (facts.blocker)
         return (enum login_reason)facts.blocker;
-    return facts.has_password || (facts.is_synced && policy.has_ldap_bind) || policy.has_tokens
+    return facts.verifier_kinds || (facts.is_synced && policy.has_ldap_bind) ||
+                   policy.has_tokens
                ? LOGIN_REASON_NONE
                : LOGIN_REASON_NO_PASSWORD;
 }

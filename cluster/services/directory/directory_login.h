@@ -12,7 +12,8 @@ struct statedb_view;
 struct directory_login_facts {
     uint8_t blocker; /* login_reason_of_entry() */
     enum rpc_role role;
-    bool has_password, is_synced;
+    uint8_t verifier_kinds; /* SCRAM_VERIFIER_BIT()s; 0: no local password */
+    bool is_synced;
 };
 
 /* How the cluster lets users in who have no local password. */

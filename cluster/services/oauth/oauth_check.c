@@ -23,7 +23,6 @@ struct lockout {
 
 struct lockout_domain {
     bool has_scram;
-    struct lockout by_scram; /* LDAP users where SCRAM is offered */
     struct lockout by_plain; /* users who need PLAIN while it is off */
 };
 
@@ -32,8 +31,7 @@ struct lockout_scan {
     struct arena arena;
     struct directory_domain_list names;
     struct lockout_domain *domains; /* parallel to names */
-    bool has_plain;
-    const char *directory; /* the last LDAP user's; uses_ldap caches its setting */
+    const char *directory;          /* the last LDAP user's; uses_ldap caches its setting */
     bool uses_ldap;
 };
 
@@ -54,9 +52,7 @@ static void lockout_scan_user(struct lockout_scan *scan, const Admin__EndUser *u
         struct lockout_domain *domain = &scan->domains[i];
         if (!span_is(address_domain_of(span_text(user->address)), scan->names.names[i]))
             continue;
-        if (uses_ldap && domain->has_scram)
-            lockout_add(scan, &domain->by_scram, user->address);
-        if (!scan->has_plain && (uses_ldap || !domain->has_scram))
+        if (uses_ldap || !domain->has_scram)
             lockout_add(scan, &domain->by_plain, user->address);
     }
 }
@@ -66,38 +62,26 @@ static bool lockout_report(struct check_report *c, struct lockout_scan *scan, si
 {
     const struct lockout_domain *domain = &scan->domains[n];
     const char *name = scan->names.names[n];
-    CLEANUP(strbuf_done) struct strbuf fix = {0};
-    const Admin__Domain *object = NULL;
-    const bool has_object = OBJECT_READ(scan->view, kinds_directory_domain, span_text(name),
-                                        &scan->arena, &object) == 1;
-    strbuf_printf(&fix, "presencectl domain %s %s --authentication ldap",
-                  has_object ? "update" : "add", name);
-    if (domain->by_scram.count)
-        check_report_add(
-            c, "auth.scram", CHECK_REPORT_WARN, fix.data,
-            "%s offers SCRAM, which XMPP clients prefer, but it fails for users who "
-            "log in by LDAP bind: %zu, such as %s",
-            name, domain->by_scram.count, domain->by_scram.example);
     if (domain->by_plain.count)
         check_report_add(c, "auth.plain", CHECK_REPORT_WARN,
                          "presencectl setting set auth.plain true",
                          "%s offers no PLAIN, so some users cannot log in to XMPP with a "
                          "password: %zu, such as %s",
                          name, domain->by_plain.count, domain->by_plain.example);
-    return domain->by_scram.count || domain->by_plain.count;
+    return domain->by_plain.count > 0;
 }
 
 static void oauth_check_mechanisms(struct check_report *c, const struct statedb_view *view,
                                    bool has_plain, bool has_scram)
 {
-    struct lockout_scan scan = {.view = view, .has_plain = has_plain, .directory = ""};
+    struct lockout_scan scan = {.view = view, .directory = ""};
     scan.names = directory_domain_all(view, &scan.arena);
     scan.domains = arena_zeroed(&scan.arena, scan.names.count * sizeof(*scan.domains));
     for (size_t i = 0; i < scan.names.count; i++)
         scan.domains[i].has_scram =
             has_scram && !directory_domain_uses_ldap(view, span_text(scan.names.names[i]));
     int rc = 0;
-    if (!has_plain || ldap_auth_is_enabled(view, NULL))
+    if (!has_plain)
         DIRECTORY_USER_EACH (user, view, SPAN(""), &rc)
             lockout_scan_user(&scan, user);
     bool has_findings = false;
@@ -116,28 +100,20 @@ static void oauth_check_verifiers(struct check_report *c, const struct statedb_v
                                   unsigned offered)
 {
     CLEANUP(arena_done) struct arena arena = {0};
-    unsigned common = offered; /* SCRAM_VERIFIER_BIT()s */
     struct lockout users = {0};
-    CLEANUP(strbuf_done) struct strbuf fix = {0};
     READ_EACH (read_users, it, view, SPAN(""), SIZE_MAX, NULL) {
         const unsigned kinds = verifier_record_kinds(it.row->verifiers, it.row->n_verifiers);
         if (kinds == 0 || it.row->is_disabled || (offered & ~kinds) == 0)
             continue;
-        common &= kinds;
         if (users.count++ == 0)
             users.example = arena_text(&arena, it.user);
     }
-    strbuf_add_text(&fix, "presencectl setting set auth.scram_mechanisms ");
-    for (enum scram_verifier_kind kind = 1; kind <= SCRAM_VERIFIER_KINDS; kind++)
-        if (common & SCRAM_VERIFIER_BIT(kind))
-            strbuf_printf(&fix, "%s%s", fix.data[fix.size - 1] == ' ' ? "" : ",",
-                          scram_verifier_kind_name(kind));
-    strbuf_add_text(&fix, common ? "" : "none");
     if (users.count > 0)
         check_report_add(
-            c, "auth.verifiers", CHECK_REPORT_WARN, fix.data,
-            "an offered SCRAM mechanism fails for users with imported credentials, until "
-            "they log in with PLAIN or change their password: %zu, such as %s",
+            c, "auth.verifiers", CHECK_REPORT_WARN,
+            "set auth.scram_mechanisms to none until they have logged in",
+            "some SCRAM mechanisms are not offered, because users have imported credentials, "
+            "until they log in with PLAIN or change their password: %zu, such as %s",
             users.count, users.example);
 }
 

@@ -84,8 +84,7 @@ static void account_add_verifiers(struct xep0227_import *in, const struct xml_no
     const unsigned kinds = verifier_record_kinds(put->verifiers, put->n_verifiers);
     if (kinds && kinds != SCRAM_VERIFIER_ALL)
         import_output_warn(
-            in,
-            "credentials for only some SCRAM mechanisms; see the fix in `presencectl check`");
+            in, "credentials for only some SCRAM mechanisms, so the others are not offered");
     if (!kinds && in->is_new)
         import_output_warn(in, "no credentials; set a password or use LDAP authentication");
 }
