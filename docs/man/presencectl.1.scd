@@ -393,7 +393,8 @@ and *update*.
 
 *ldap preview*|*sync*|*status*|*cancel* _NAME_
 	Show what a sync would change, run one, show its progress, or stop it. An entry takes over a local
-	user with a role, a hold or other names only with *--take-over* _USER_.
+	user with a role, a hold or other names only with *--take-over* _USER_. So it does with one who has a
+	password, while LDAP authentication is off.
 
 *bulk update* --where _FIELD_=_PATTERN_ --_FIELD_ _VALUE_ [--dry-run]
 	Set fields of all users that a query selects.
@@ -446,7 +447,7 @@ and *update*.
 
 *telephony add*|*update* _NAME_ --phone-presence
 	Also add its presence gateway, incoming ACL and TLS peer subject here, and its publish trunk
-	there.
+	there. The exit code is 4 if phone presence does not work then.
 
 *telephony readdress* _NAME_ _ADDRESS_ [--password-stdin]
 	Change the address of a telephony cluster together with its gateway, ACL and TLS peer subject.

@@ -561,11 +561,13 @@ def a_rotated_refresh_token_works_once_in_the_cluster() -> None:
 def a_removed_telephony_cluster_is_no_sip_peer() -> None:
     n1, address = opened().n1, free_address()
     n1.add_users("zoe", "zed")
-    admin(
+    added = n1.ctl(
         *("telephony", "add", "t2", "--address", address, "--axl-user", "axl"),
         *("--ca-certificate", str(n1.pki / "ca.pem"), "--phone-presence", "--axl-password-stdin"),
         stdin="unused",
+        may_fail=True,
     )
+    expect(added.returncode == 4, "nothing answers at the address", added)
     admin("gateway", "remove", "t2", "--yes")
     output = n1.ctl("telephony", "remove", "t2", "--yes").stdout
     expect(f"incoming ACL t2, TLS peer subject {address}" in output, output)

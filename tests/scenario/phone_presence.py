@@ -55,11 +55,10 @@ def telephony():
     return site()[1]
 
 
-def add_telephony(node, name, address, *options):
+def add_telephony(node, name, address, *options, may_fail=False):
     login = ("--axl-user", "axl", "--axl-password-stdin", "--ca-certificate", node.pki / "ca.pem")
-    return node.ctl(
-        "telephony", "add", name, "--address", address, *login, *options, stdin=AXL_SECRET
-    )
+    return node.ctl("telephony", "add", name, "--address", address, *login, *options,
+                    stdin=AXL_SECRET, may_fail=may_fail)
 
 
 def refused(node, words, *arguments):
@@ -166,8 +165,8 @@ def one_step_sets_up_both_clusters():
 @case
 def t15_gateway_order():
     node, old, new = central(), free_address(), free_address()
-    result = add_telephony(node, "t9", old, "--phone-presence")
-    expect("but not the publish trunk" in result.stdout + result.stderr, result)
+    result = add_telephony(node, "t9", old, "--phone-presence", may_fail=True)
+    expect(result.returncode == 4 and "but not the publish trunk" in result.stderr, result)
     refused(node, "in use by presence gateway t9", "telephony", "remove", "t9", "--yes")
     refused(node, "telephony readdress t9", "telephony", "update", "t9", "--address", new)
     refused(node, "already has this address", "telephony", "readdress", "t9", telephony().address)

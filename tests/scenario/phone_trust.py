@@ -10,10 +10,12 @@ import sys
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 from cases import case, expect, wait_for
+from clusterwork import DEGRADED, OK
 from provisioning import Telephony, add_app_user, ctl_json
 from server import PASSWORD, Server, free_address, make_authority, make_certificate
 from sip import Agent
 
+REMOVED = 3  # the exit code of a removed node
 stack = contextlib.ExitStack()
 
 
@@ -33,7 +35,8 @@ def site():
 
 
 def set_up():
-    done = site()[0].ctl("telephony", "update", "t1", "--phone-presence")
+    done = site()[0].ctl("telephony", "update", "t1", "--phone-presence", may_fail=True)
+    expect(done.returncode == (OK if "set up on both" in done.stdout else DEGRADED), done)
     return done.stdout + done.stderr
 
 
@@ -84,6 +87,27 @@ def a_new_node_of_the_telephony_cluster_is_admitted():
     expect(publish_status(second.address, second.address) == 404)
     expect(publish_status(free_address(), second.address) == 401)
     expect(publish_status(second.address, free_address()) == 401)
+
+
+@case
+def the_trunks_follow_the_central_nodes():
+    node, t1 = site()
+    other = free_address()
+    t1.ctl("trunk", "add", "manual", "--destination", other, "--destination", node.address)
+    t1.ctl("trunk", "add", "foreign", "--destination", other)
+
+    def leads_to(*later):
+        node.ctl("telephony", "sync", "t1", may_fail=True)
+        return {one["name"]: one["destinations"]
+                for one in ctl_json(t1, "trunk", "list")["objects"]} == {
+            "IM-and-Presence": [f"{host}:5061" for host in (node.address, *later)],
+            "manual": [other, node.address, *later], "foreign": [other]}
+
+    second = keep(Server(name="n2", pki=node.pki)).join(node)
+    wait_for("the new node in the trunks", lambda: leads_to(second.address), 60)
+    node.ctl("node", "remove", "n2", "--yes")
+    second.process.expect_end(REMOVED)
+    wait_for("the trunks without it", leads_to, 60)
 
 
 if __name__ == "__main__":

@@ -12,6 +12,7 @@
 #include "presenced/admin/v1/object.pb-c.h"
 #include "proto/rpc/object/kinds_directory.h"
 #include "proto/rpc/object/kinds_ldap.h"
+#include "proto/rpc/object/kinds_telephony.h"
 #include "proto/rpc/object/object_value.h"
 #include "proto/rpc/rpc_notice.h"
 
@@ -70,6 +71,15 @@ void cli_object_print(const struct cli_command *command, const struct object_kin
 
 /* ---- Calls ------------------------------------------------------------------------------ */
 
+/* A change that sets up phone presence tests it, and warns if it does not work. */
+static bool verb_has_failed_test(const struct object_kind *kind, const void *request,
+                                 const ProtobufCMessage *reply)
+{
+    return kind == &kinds_telephony_cluster &&
+           ((const ProtobufCMessage *)request)->descriptor == kind->request &&
+           rpc_notice_of(reply).warning.size > 0;
+}
+
 /* Calls the method and prints `done` ("added"), or the whole object if done is NULL. */
 static int verb_call(struct cli_command *command, const char *method, const void *request,
                      const char *done)
@@ -82,6 +92,8 @@ static int verb_call(struct cli_command *command, const char *method, const void
 
     if (object && !done)
         cli_object_print(command, kind, object);
+    if (object && done && verb_has_failed_test(kind, request, object))
+        exit_code = CLI_EXIT_DEGRADED;
     if (!object || !done || cli_command_print(command, object))
         return exit_code;
     const bool is_named = !object_kind_is_singleton(kind);

@@ -119,12 +119,15 @@ struct telephony_call {
     bool has_phone_presence;
 };
 
-static void telephony_trunk_set_up(const char *outcome, void *arg)
+static void telephony_trunk_set_up(bool is_working, const char *outcome, void *arg)
 {
     CLEANUP(strbuf_done) struct strbuf notice = {0};
     struct telephony_call *c = arg;
     strbuf_printf(&notice, "%s; %s", c->edit.notice, outcome);
-    c->edit.notice = arena_text(c->edit.arena, strbuf_span(&notice));
+    if (is_working)
+        c->edit.notice = arena_text(c->edit.arena, strbuf_span(&notice));
+    else
+        c->call->warning = rpc_call_text(c->call, outcome);
     object_rpc_reply(c->call, &c->edit);
 }
 

@@ -20,6 +20,8 @@
 #include "cluster/services/core/services_propose.h"
 #include "cluster/services/oauth/oauth_keys.h"
 #include "cluster/services/restore/restore_record.h"
+#include "cluster/services/telephony/phone/phone_destinations.h"
+#include "cluster/services/telephony/phone/phone_setup.h"
 #include "cluster/services/telephony/service_profile.h"
 #include "cluster/services/telephony/telephony_learned.h"
 #include "cluster/services/telephony/telephony_module.h"
@@ -271,11 +273,14 @@ static void keysync_fetched(const struct telephony_remote_reply *reply, void *ar
     run->has_more =
         reply->status == TELEPHONY_REMOTE_OK &&
         !telephony_learned_stage(replica_view(services->replica), &now, reply->result, &batch);
+    const bool is_writable =
+        reply->status == TELEPHONY_REMOTE_OK &&
+        strcmp(telephony_remote_text(reply->result, "clusterKind"), "telephony") == 0 &&
+        strcmp(telephony_remote_text(reply->result, "writable"), "true") == 0;
     if (reply->status == TELEPHONY_REMOTE_OK)
-        now.gets_profile =
-            strcmp(telephony_remote_text(reply->result, "clusterKind"), "telephony") == 0 &&
-            strcmp(telephony_remote_text(reply->result, "writable"), "true") == 0 &&
-            keysync_send_profile(run->sync, old, &arena);
+        now.gets_profile = is_writable && keysync_send_profile(run->sync, old, &arena);
+    if (is_writable && phone_setup_gateway(replica_view(services->replica), old, &arena))
+        phone_destinations_update(services, old);
     now.status = arena_text(&arena, span_text(telephony_remote_status_name(status)));
     now.reason = utf8_printable(strbuf_span(&reason).ptr, &arena);
     if (status == TELEPHONY_REMOTE_OK)

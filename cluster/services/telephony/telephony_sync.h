@@ -3,7 +3,8 @@
  *
  * The leader syncs every cluster once a minute. Any node syncs on an administrator's request,
  * and when it receives a token with an unknown key. Stored keys stay valid while a cluster
- * cannot be reached. Nothing here blocks the loop.
+ * cannot be reached. A sync also updates the cluster's trunks (phone_destinations.h). Nothing
+ * here blocks the loop.
  *
  * Threads: the admin loop, unless stated. */
 #pragma once

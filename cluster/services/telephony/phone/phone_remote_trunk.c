@@ -4,10 +4,12 @@
 #include <strings.h>
 
 #include "base/util/cleanup.h"
+#include "base/util/decimal.h"
 #include "base/util/utf8.h"
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/restore/restore_record.h"
+#include "cluster/services/telephony/phone/phone_destinations.h"
 #include "cluster/services/telephony/phone/phone_probe.h"
 #include "cluster/services/telephony/phone/phone_resolver.h"
 #include "cluster/services/telephony/phone/phone_setup.h"
@@ -40,7 +42,7 @@ static void setup_fail(const struct trunk_setup *setup, const char *reason)
                   "the gateway was added here, but not the publish trunk there (%s); add it "
                   "there with presencectl trunk add, or in Unified CM",
                   reason);
-    setup->done(notice.data, setup->arg);
+    setup->done(false, notice.data, setup->arg);
 }
 
 static void setup_ask(struct trunk_setup *setup, const char *operation, const char *arguments,
@@ -70,7 +72,7 @@ static void setup_probed(const char *fault, void *arg)
                       setup->owner);
     if (!setup->owner && setup->replaced)
         strbuf_printf(&notice, "; its trunk no longer leads to %s", setup->replaced);
-    setup->done(notice.data, setup->arg);
+    setup->done(!fault, notice.data, setup->arg);
 }
 
 static void setup_trunk_saved(const struct telephony_remote_reply *reply, void *arg)
@@ -92,6 +94,7 @@ static const char *setup_write_trunk(struct trunk_setup *setup, struct xml_build
     CLEANUP(strbuf_done) struct strbuf name = {0};
     const struct node_config *node = services_context_of(setup->call)->node;
     const struct span id = restore_record_deployment_id(setup->view, &setup->call->arena);
+    const char *port = decimal_text(&setup->call->arena, node->listeners.sips.port).ptr;
     uint32_t count = 0;
 
     strbuf_add_text(&name, SETUP_TRUNK_NAME);
@@ -102,18 +105,12 @@ static const char *setup_write_trunk(struct trunk_setup *setup, struct xml_build
     xml_builder_leaf_bool(tags, "isPublishTrunk", !setup->owner);
     xml_builder_open(tags, "destinations");
     READ_EACH (read_node_table, it, setup->view, NULL) {
-        if (it.row->is_removed || it.row->role != STORE__NODE_ROLE__NODE_FULL ||
-            it.row->n_addresses == 0)
+        const char *host = phone_destinations_host(it.row);
+        if (!host)
             continue;
-        const char *host =
-            it.row->client_address[0] ? it.row->client_address : it.row->addresses[0];
         if (setup->replaced && strcasecmp(host, setup->replaced) == 0)
             setup->replaced = NULL;
-        xml_builder_open(tags, "destination");
-        xml_builder_leaf(tags, strchr(host, ':') ? "addressIpv6" : "addressIpv4", host);
-        xml_builder_leaf_number(tags, "port", node->listeners.sips.port);
-        xml_builder_leaf_number(tags, "sortOrder", ++count);
-        xml_builder_close(tags);
+        phone_destinations_add(tags, host, port, ++count);
         if (count >= OBJECT_LIST_MAX)
             break;
     }
@@ -192,5 +189,6 @@ void phone_remote_trunk_set_up(struct rpc_call *call, const Admin__TelephonyClus
     if (services->node->listeners.sips.is_enabled)
         phone_resolver_run(services, setup_hosts_resolved, setup);
     else
-        done("its publish trunk was not set up: listeners.sips is off on this node", arg);
+        done(false, "its publish trunk was not set up: listeners.sips is off on this node",
+             arg);
 }

@@ -9,7 +9,7 @@
 #include "proto/rpc/rpc_call.h"
 
 /* notice: one sentence for the administrator, borrowed. */
-typedef void (*phone_remote_trunk_done_fn)(const char *notice, void *arg);
+typedef void (*phone_remote_trunk_done_fn)(bool is_working, const char *notice, void *arg);
 
 /* done is called exactly once, possibly before this returns. The call's arena holds the work.
  */
