@@ -5,7 +5,6 @@
 
 #include "admin/access/access_caller.h"
 #include "admin/http/rest_request.h"
-#include "admin/http/rest_warning.h"
 #include "base/util/cleanup.h"
 #include "base/util/container_of.h"
 #include "base/util/decimal.h"
@@ -22,7 +21,10 @@ enum { REST_CALL_OPEN_BODY_MAX = 16 * 1024 };
 struct rest_call {
     struct http_exchange inner; /* the gRPC layer's exchange */
     struct http_exchange *outer;
+    const struct rpc_host *host;
+    struct rpc_caller caller;
     const struct rpc_method *method;
+    const struct rpc_method *change; /* waits while `method` reads for rest_echo.h; or NULL */
     struct rest_request request;
     json_t *answer;     /* of a unary method */
     struct strbuf text; /* the last message, if `answer` does not have it */
@@ -130,8 +132,7 @@ static bool rest_call_needs_tree(const struct rest_call *c)
     for (size_t i = 0; i < COUNT_OF(names); i++)
         if (protobuf_c_message_descriptor_get_field_by_name(c->method->out, names[i]))
             return true;
-    return c->request.route->is_sliced || c->request.warning.size ||
-           object_kind_by_type(c->method->out);
+    return c->request.route->is_sliced || c->change || object_kind_by_type(c->method->out);
 }
 
 /* NULL if the message has no such field. */
@@ -189,12 +190,30 @@ static void rest_call_succeed(struct rest_call *c)
         rest_call_slice(&c->request, c->answer);
     strbuf_printf(&version, "\"%s\"", has_version ? text : "");
     const struct http_msg_field etag = {SPAN("etag"), strbuf_span(&version)};
-    const struct http_msg_field warning = {SPAN("presenced-warning"),
-                                           strbuf_span(&c->request.warning)};
-    if (warning.value.size && !rest_warning_put(&c->request.warning, c->answer))
-        rest_problem_answer_json(c->outer, c->answer, &warning);
-    else
-        rest_problem_answer_json(c->outer, c->answer, has_version ? &etag : NULL);
+    rest_problem_answer_json(c->outer, c->answer, has_version ? &etag : NULL);
+}
+
+static void rest_call_send(struct rest_call *c, struct span message);
+
+/* Makes the change that has waited for the stored object, or refuses it. */
+static void rest_call_resume(struct rest_call *c)
+{
+    CLEANUP(strbuf_done) struct strbuf detail = {0};
+    const char *edited = rest_echo_edited_field(&c->request.echo, c->answer);
+    if (!edited) {
+        c->method = STEAL(c->change);
+        json_decref(STEAL(c->answer));
+        rest_call_send(c, strbuf_span(&c->request.message));
+        return;
+    }
+    strbuf_printf(&detail, "%s is read-only here, and differs from the stored value", edited);
+    c->outer->user = NULL;
+    rest_problem_answer(
+        c->outer, &(struct rest_problem){.code = RPC_STATUS_INVALID_ARGUMENT,
+                                         .detail = detail.data,
+                                         .hint = "send only what changes; a room's settings "
+                                                 "belong in options"});
+    rest_call_free(c);
 }
 
 static void rest_call_end(struct http_exchange *x, const struct http_msg_field *trailers,
@@ -209,6 +228,10 @@ static void rest_call_end(struct http_exchange *x, const struct http_msg_field *
         else
             rpc_status_unescape(span_is(trailers[i].name, "grpc-message") ? &detail : &hint,
                                 trailers[i].value);
+    }
+    if (c->change && code == RPC_STATUS_OK) {
+        rest_call_resume(c);
+        return;
     }
     const struct rest_problem problem = {
         .code = (enum rpc_status)code, .detail = strbuf_span(&detail).ptr, .hint = hint.data};
@@ -297,8 +320,8 @@ static bool rest_call_prepare(struct rest_call *c, const struct rpc_host *host,
     return !rpc_table_allows(c->method, caller->role) || rest_request_read(r, m, c->method);
 }
 
-void rest_call_begin(const struct rpc_host *host, const struct rpc_caller *caller,
-                     struct http_exchange *x)
+/* Calls c->method. The call may have been freed when this returns. */
+static void rest_call_send(struct rest_call *c, struct span message)
 {
     static const struct http_exchange_ops ops = {.head = rest_call_head,
                                                  .body = rest_call_body,
@@ -307,17 +330,10 @@ void rest_call_begin(const struct rpc_host *host, const struct rpc_caller *calle
                                                  .queued = rest_call_queued};
     static const char *const passed[] = {"presenced-consistent", "last-event-id",
                                          "grpc-timeout"};
-    const struct span accept = http_msg_find(&x->request, "accept");
-    struct rest_call *c = mem_zeroed(1, sizeof(*c));
+    struct http_exchange *x = c->outer;
     struct http_msg *m = &c->inner.request;
+    http_msg_done(m);
     c->inner = (struct http_exchange){.ops = &ops, .version = 20};
-    c->outer = x;
-    c->is_events = accept.size && memmem(accept.ptr, accept.size, "text/event-stream", 17);
-    if (!rest_call_prepare(c, host, caller)) {
-        rest_problem_answer(x, &c->request.problem);
-        rest_call_free(c);
-        return;
-    }
     m->method = SPAN("POST");
     (void)http_msg_set_target(m, span_text(c->method->path));
     (void)http_msg_add(m, SPAN("te"), SPAN("trailers"));
@@ -333,10 +349,36 @@ void rest_call_begin(const struct rpc_host *host, const struct rpc_caller *calle
             (void)http_msg_add(m, field.name, field.value); /* for rpc_call_is_authorized() */
     }
     strbuf_add_byte(&m->body, 0);
-    strbuf_add_u32be(&m->body, (uint32_t)c->request.message.size);
-    strbuf_add(&m->body, strbuf_span(&c->request.message));
+    strbuf_add_u32be(&m->body, (uint32_t)message.size);
+    strbuf_add(&m->body, message);
     x->user = c;
-    rpc_call_begin(host, caller, &c->inner);
+    rpc_call_begin(c->host, &c->caller, &c->inner);
+}
+
+void rest_call_begin(const struct rpc_host *host, const struct rpc_caller *caller,
+                     struct http_exchange *x)
+{
+    CLEANUP(strbuf_done) struct strbuf reading = {0};
+    const struct span accept = http_msg_find(&x->request, "accept");
+    struct rest_call *c = mem_zeroed(1, sizeof(*c));
+    c->outer = x;
+    c->host = host;
+    c->caller = *caller;
+    c->is_events = accept.size && memmem(accept.ptr, accept.size, "text/event-stream", 17);
+    if (!rest_call_prepare(c, host, caller)) {
+        rest_problem_answer(x, &c->request.problem);
+        rest_call_free(c);
+        return;
+    }
+    const struct rest_echo *echo = &c->request.echo;
+    const struct rpc_method *reader =
+        echo->reader ? rpc_table_find(host->table, span_text(echo->reader)) : NULL;
+    if (reader &&
+        rpc_json_input_pack(reader->in, echo->request, &reading, &c->request.detail) == 0) {
+        c->change = c->method;
+        c->method = reader;
+    }
+    rest_call_send(c, strbuf_span(c->change ? &reading : &c->request.message));
 }
 
 void rest_call_cancelled(struct http_exchange *x)

@@ -5,8 +5,6 @@
 #include <stdio.h>
 #include <strings.h>
 
-#include "admin/http/rest_echo.h"
-#include "admin/http/rest_warning.h"
 #include "base/util/decimal.h"
 #include "proto/http/http_params.h"
 #include "proto/rpc/object/object_kind.h"
@@ -124,7 +122,7 @@ static json_t *rest_request_body(struct rest_request *r, const struct http_msg *
 }
 
 /* Makes If-Match the `version` of a request or of its object. */
-static void rest_request_take_version(struct rest_request *r, const struct http_msg *m,
+static bool rest_request_take_version(struct rest_request *r, const struct http_msg *m,
                                       const ProtobufCMessageDescriptor *type, json_t *object)
 {
     const ProtobufCFieldDescriptor *field = rpc_json_input_field(type, SPAN("version"));
@@ -132,25 +130,24 @@ static void rest_request_take_version(struct rest_request *r, const struct http_
     if (version.size > 2 && version.ptr[0] == '"')
         version = span_of(version.ptr + 1, version.size - 2);
     if (!version.size || span_is(version, "*") || strcmp(r->route->verb, "GET") == 0)
-        return;
-    if (field && field->type == PROTOBUF_C_TYPE_UINT64)
-        (void)json_object_set_new(object, "version",
-                                  json_stringn_nocheck(version.ptr, version.size));
-    else
-        rest_warning_add(&r->warning, "If-Match",
-                         "is ignored, because this route has no version");
+        return true;
+    if (!field || field->type != PROTOBUF_C_TYPE_UINT64)
+        return rest_request_refuse(r, 400,
+                                   "If-Match cannot be checked: this route has no version");
+    (void)json_object_set_new(object, "version",
+                              json_stringn_nocheck(version.ptr, version.size));
+    return true;
 }
 
 /* Wraps a configuration object in its request. Server-set fields are ignored, so that a client
  * can send back an object that it has read. */
-static json_t *rest_request_wrap(struct rest_request *r, const struct http_msg *m,
-                                 const ProtobufCMessageDescriptor *type, json_t *object)
+static json_t *rest_request_wrap(struct rest_request *r, const ProtobufCMessageDescriptor *type,
+                                 json_t *object)
 {
     const struct object_kind *kind = object_kind_by_type(type);
     const bool is_update = strcmp(r->route->verb, "PATCH") == 0;
     const bool is_create = strcmp(strrchr(r->route->method, '/'), "/Create") == 0;
     json_t *fields = json_array();
-    rest_request_take_version(r, m, type, object);
     strbuf_clear(&r->message);
     if (rpc_json_input_pack(type, object, &r->message, &r->detail) < 0) {
         rest_request_refuse(r, 400, "%s", r->detail.data);
@@ -168,7 +165,7 @@ static json_t *rest_request_wrap(struct rest_request *r, const struct http_msg *
         if (is_set && rest_request_member(object, type, field))
             (void)json_array_append_new(fields, json_string(field->name));
     }
-    if (is_create && json_array_size(fields) == 0) /* without `fields`, every switch is off */
+    if (is_create && json_array_size(fields) == 0) /* the defaults need `fields` */
         (void)json_array_append_new(fields, json_string("name"));
     return json_pack("{so so}", "object", object, "fields", fields);
 }
@@ -186,6 +183,8 @@ static void rest_request_name_options(const ProtobufCMessageDescriptor *type, js
     for (unsigned i = 0; i < inner->n_fields; i++)
         if (rest_request_member(options, inner, &inner->fields[i]))
             (void)json_array_append_new(fields, json_string(inner->fields[i].name));
+    if (json_object_size(options) == 0)
+        (void)json_object_del(request, "options");
     (void)json_object_set_new(request, "fields", fields);
 }
 
@@ -243,6 +242,61 @@ static bool rest_request_parameter(struct rest_request *r, json_t *request,
            rest_request_refuse(r, 400, "%s is not valid", name.ptr);
 }
 
+/* ---- Ambiguous requests ----------------------------------------------------------------- */
+
+/* proto3 has one value for false, null and absent. Refuses a request in which that value would
+ * change something that the caller has not named. */
+static bool rest_request_has_value(struct rest_request *r,
+                                   const ProtobufCMessageDescriptor *type, json_t *request)
+{
+    static const struct {
+        const char *type, *field, *values;
+    } rules[] = {
+        {"SetUserDisabledRequest", "isDisabled", "true or false"},
+        {"SetSettingRequest", "value", "\"\" restores the default"},
+    };
+    for (size_t i = 0; i < COUNT_OF(rules); i++) {
+        if (strcmp(type->short_name, rules[i].type) != 0)
+            continue;
+        const json_t *value = rest_request_member(
+            request, type, rpc_json_input_field(type, span_text(rules[i].field)));
+        if (!value || json_is_null(value))
+            return rest_request_refuse(r, 400, "%s is required: %s", rules[i].field,
+                                       rules[i].values);
+    }
+    return true;
+}
+
+/* Refuses null for a switch of the request's `object` or `options`. */
+static bool rest_request_has_switches(struct rest_request *r,
+                                      const ProtobufCMessageDescriptor *type, json_t *request,
+                                      const char *name)
+{
+    const ProtobufCFieldDescriptor *outer = rpc_json_input_field(type, span_text(name));
+    json_t *object = json_object_get(request, name);
+    for (void *at = json_object_iter(object); at; at = json_object_iter_next(object, at)) {
+        const char *key = json_object_iter_key(at);
+        if (json_is_null(json_object_iter_value(at)) &&
+            rpc_json_input_field(outer->descriptor, span_text(key))->type ==
+                PROTOBUF_C_TYPE_BOOL)
+            return rest_request_refuse(r, 400, "%s must be true or false, not null", key);
+    }
+    return true;
+}
+
+/* gRPC cannot tell isDisabled=false from no filter, so it has a field of its own. */
+static void rest_request_name_filter(const ProtobufCMessageDescriptor *type, json_t *request)
+{
+    if (strcmp(type->short_name, "ListUsersRequest") != 0)
+        return;
+    const json_t *value =
+        rest_request_member(request, type, rpc_json_input_field(type, SPAN("is_disabled")));
+    if (json_is_false(value) || span_is(span_text(json_string_value(value)), "false"))
+        (void)json_object_set_new(request, "is_enabled", json_true());
+}
+
+/* ---- The whole request ------------------------------------------------------------------ */
+
 static bool rest_request_fill(struct rest_request *r, const struct http_msg *m,
                               const ProtobufCMessageDescriptor *type, json_t *request)
 {
@@ -265,25 +319,31 @@ static bool rest_request_fill(struct rest_request *r, const struct http_msg *m,
             return false;
         query = span_from(query, pair.size + 1);
     }
-    return rpc_json_input_pack(type, request, &r->message, &r->detail) == 0 ||
-           rest_request_refuse(r, 400, "%s", r->detail.data);
+    rest_request_name_filter(type, request);
+    if (rpc_json_input_pack(type, request, &r->message, &r->detail) != 0)
+        return rest_request_refuse(r, 400, "%s", r->detail.data);
+    return rest_request_has_value(r, type, request) &&
+           rest_request_has_switches(r, type, request, "object") &&
+           rest_request_has_switches(r, type, request, "options");
 }
 
 bool rest_request_read(struct rest_request *r, const struct http_msg *m,
                        const struct rpc_method *method)
 {
+    const ProtobufCMessageDescriptor *body_type =
+        r->route->is_object ? rpc_json_input_field(method->in, SPAN("object"))->descriptor
+                            : method->in;
     json_t *request = rest_request_body(r, m);
-    if (request && r->route->is_object)
-        request = rest_request_wrap(
-            r, m, rpc_json_input_field(method->in, SPAN("object"))->descriptor, request);
-    else if (request)
-        rest_request_take_version(r, m, method->in, request);
-    if (request && !r->route->is_object && strcmp(r->route->verb, "PATCH") == 0)
-        rest_echo_convert(method, request, &r->warning);
+    if (!request || !rest_request_take_version(r, m, body_type, request)) {
+        json_decref(request);
+        return false;
+    }
+    if (r->route->is_object)
+        request = rest_request_wrap(r, body_type, request);
+    else if (strcmp(r->route->verb, "PATCH") == 0)
+        rest_echo_convert(method, request, &r->echo);
     rest_request_name_options(method->in, request);
     const bool is_read = request && rest_request_fill(r, m, method->in, request);
-    if (is_read)
-        rest_warning_find(&r->warning, method, request);
     json_decref(request);
     return is_read;
 }
@@ -293,5 +353,5 @@ void rest_request_done(struct rest_request *r)
     arena_wipe(&r->arena);
     strbuf_wipe(&r->message);
     strbuf_done(&r->detail);
-    strbuf_done(&r->warning);
+    rest_echo_done(&r->echo);
 }

@@ -2,11 +2,13 @@
 /* Turns a request of the HTTP API into the request of a gRPC method (rpc_api.h).
  *
  * The fields come from the path, the query string and a JSON body. For a configuration object
- * the body is the object itself, and only the fields that it names are set. Pure. */
+ * the body is the object itself, and only the fields that it names are set. An ambiguous
+ * request is refused. Pure. */
 #pragma once
 
 #include <stdint.h>
 
+#include "admin/http/rest_echo.h"
 #include "admin/http/rest_problem.h"
 #include "base/util/arena.h"
 #include "base/util/strbuf.h"
@@ -25,7 +27,7 @@ struct rest_request {
     uint32_t page_size, page_start; /* of a sliced list; size 0: all */
     struct rest_problem problem;    /* after a failure */
     struct strbuf detail;
-    struct strbuf warning; /* for the reply; see rest_warning.h */
+    struct rest_echo echo;
 };
 
 /* Each returns false and sets `problem` on failure. */

@@ -440,8 +440,15 @@ static void admin_room_create(struct rpc_call *call, const Admin__CreateRoomRequ
         return;
     if (!request->options || !request->options->subject[0])
         change.subject = NULL;
-    if (request->options && request->n_fields == 0)
-        call->warning = room_options_warning(request->options, &config, &call->arena);
+    const char *unclear = request->options && request->n_fields == 0
+                              ? room_options_unclear(request->options, &config, &call->arena)
+                              : NULL;
+    if (unclear) {
+        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT,
+                      "name the options that you set in `fields`",
+                      "%s may be false or omitted, and its default is true", unclear);
+        return;
+    }
     entropy_fill(secret, sizeof(secret));
     owner.affiliation = STORE__ROOM_AFFILIATION__AFFILIATION_OWNER;
     change.steps = steps;

@@ -174,10 +174,9 @@ bool room_options_take(const Admin__RoomOptions *options, char *const *fields, s
     return true;
 }
 
-const char *room_options_warning(const Admin__RoomOptions *given, Store__RoomConfig *config,
+const char *room_options_unclear(const Admin__RoomOptions *given, Store__RoomConfig *config,
                                  struct arena *arena)
 {
-    CLEANUP(strbuf_done) struct strbuf text = {0};
     const ProtobufCMessageDescriptor *type = given->base.descriptor;
     Store__RoomRow row = STORE__ROOM_ROW__INIT;
 
@@ -187,10 +186,7 @@ const char *room_options_warning(const Admin__RoomOptions *given, Store__RoomCon
         const char *name = type->fields[i].name;
         if (type->fields[i].type == PROTOBUF_C_TYPE_BOOL && strcmp(name, "persistent") != 0 &&
             !object_value_equal(given, stored, name))
-            strbuf_printf(&text, "%s%s", text.size ? ", " : "", name);
+            return name;
     }
-    if (text.size == 0)
-        return NULL;
-    strbuf_add_text(&text, ": true by default, because `fields` is empty");
-    return arena_text(arena, strbuf_span(&text));
+    return NULL;
 }

@@ -24,7 +24,7 @@ bool room_options_take(const Admin__RoomOptions *options, char *const *fields, s
 ProtobufCBinaryData room_options_element(const char *name, const char *text,
                                          struct arena *arena);
 
-/* Without `fields`, proto3 cannot tell false from absent, so false does not override a default.
- * Names the options of a new room to which that has happened; NULL if there are none. */
-const char *room_options_warning(const Admin__RoomOptions *given, Store__RoomConfig *config,
+/* Without `fields`, proto3 cannot tell false from absent. The first option of a new room that
+ * is false although its default is true; NULL if there is none. */
+const char *room_options_unclear(const Admin__RoomOptions *given, Store__RoomConfig *config,
                                  struct arena *arena);

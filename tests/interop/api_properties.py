@@ -24,7 +24,7 @@ from api_clients import snake_case, used_schemas
 from cases import case, expect
 from identity_provider import SamlProvider
 from provisioning import Telephony, ctl_json
-from server import ADMIN_PORT, DOMAIN, ROOT, Server, free_address
+from server import ADMIN_PORT, DOMAIN, PASSWORD, ROOT, Server, free_address
 from stock_client import run
 from upgrade_site import admin_session
 from wire import signed_in
@@ -302,13 +302,15 @@ def check_defaults(kind):
         expect(not deviations(), "over HTTP:", deviations())
     if kind.is_singleton:
         return
-    reply = rpc(kind.node, kind.service, "Create", {"object": kind.sample})
+    request = {"object": kind.sample}
+    if any(value is True and key not in kind.sample for key, value in kind.defaults.items()):
+        expect(rpc(kind.node, kind.service, "Create", request) == "INVALID_ARGUMENT", "no fields")
+        request["fields"] = list(kind.sample)
+    reply = rpc(kind.node, kind.service, "Create", request)
     expect(not isinstance(reply, str), reply)
     found = deviations()
     kind.http("DELETE")
-    named = re.match(r"warning: (.*): false instead", reply.notice)
-    expect(set(map(snake_case, found)) == set(named[1].split(", ") if named else ()),
-           "over gRPC:", found, reply.notice)
+    expect(not found, "over gRPC:", found)
 
 
 @case
@@ -442,9 +444,10 @@ def the_schema_suits_generators():
 
 @case
 def a_room_changes_only_what_was_set():
-    made = rpc(central(), "RoomService", "Create",
-               {"room": "ops", "owner": "alice", "options": {"listed": False, "password": "x"}})
-    expect(made.options.listed and re.match("warning: listed, .*archived", made.notice), made)
+    request = {"room": "ops", "owner": "alice", "options": {"listed": False, "password": "x"}}
+    expect(rpc(central(), "RoomService", "Create", request) == "INVALID_ARGUMENT")
+    made = rpc(central(), "RoomService", "Create", request | {"fields": list(request["options"])})
+    expect(not made.options.listed and made.options.archived, made)
     options = http("GET", "/v1/rooms/ops")["options"]
     for key, value in list(options.items()):
         if isinstance(value, int) and key != "persistent":
@@ -458,21 +461,40 @@ def a_room_changes_only_what_was_set():
 
 
 @case
-def ambiguous_requests_get_a_warning():
-    path = "/v1/users/carol:setDisabled"
-    expect(not http("POST", path, {"isDisabled": False})["warning"])
-    expect(not http("POST", path, {"is_disabled": True})["warning"])
-    ignored = http("POST", "/v1/users", {"user": "erin", "password": "x"},
-                   headers={"If-Match": '"2"'})
-    expect(ignored["warning"].startswith("If-Match is ignored"), ignored)
-    listed = http("GET", "/v1/users?isDisabled=false")
-    expect(any(user["isDisabled"] for user in listed["users"]) and listed["warning"], listed)
-    enabled = http("POST", path)
-    expect(not enabled["isDisabled"] and "isDisabled is missing" in enabled["warning"], enabled)
-    user = http("PATCH", "/v1/endUsers/carol", {"imEnabled": None})
-    expect(not user["imEnabled"] and user["notice"].startswith("warning: imEnabled is null"), user)
-    reset = session().patch(url_of(central()) + "/v1/settings/block.max", timeout=60)
-    expect("value is missing" in reset.headers["presenced-warning"], reset.headers)
+def ambiguous_requests_change_nothing():
+    central().ctl("enduser", "add", "ann", may_fail=True)  # for whole_state()
+    disable = "/v1/users/carol:setDisabled"
+    http("POST", disable, {"is_disabled": True})
+    http("PATCH", "/v1/settings/block.max", {"value": "77"})
+    http("POST", "/v1/rooms", {"room": "shut", "owner": "alice", "options": {"membersOnly": True}})
+    central().ctl("team", "join", "echo", "alice")
+    room, team = http("GET", "/v1/rooms/shut"), http("GET", "/v1/teams?search=echo")["teams"][0]
+    before = whole_state()
+    for verb, path, body, headers, field in (
+        ("POST", disable, None, {}, "isDisabled"),
+        ("POST", disable, {}, {}, "isDisabled"),
+        ("POST", disable, {"isDisabled": None}, {}, "isDisabled"),
+        ("PATCH", "/v1/settings/block.max", {}, {}, "value"),
+        ("PATCH", "/v1/settings/block.max", {"value": None}, {}, "value"),
+        ("PATCH", "/v1/endUsers/carol", {"imEnabled": None}, {}, "imEnabled"),
+        ("PATCH", "/v1/rooms/shut", {"options": {"membersOnly": None}}, {}, "membersOnly"),
+        ("PATCH", "/v1/rooms/shut", room | {"isHidden": not room["isHidden"]}, {}, "isHidden"),
+        ("PATCH", "/v1/rooms/shut", room | {"teams": ["echo"]}, {}, "teams"),
+        ("PATCH", "/v1/teams/echo", team | {"role": "viewer"}, {}, "role"),
+        ("POST", "/v1/users", {"user": "erin", "password": PASSWORD.format("erin")},
+         {"If-Match": '"2"'}, "If-Match"),
+    ):
+        refusal = http(verb, path, body, status=400, headers=headers)
+        expect(refusal["detail"].startswith(field), path, body, refusal)
+    request = {"name": "erin", "object": {"title": "Chief"}}
+    expect(rpc(central(), "EndUserService", "Create", request) == "INVALID_ARGUMENT")
+    expect(whole_state() == before, "a refused request has an effect")
+    everybody = http("GET", "/v1/users")["users"]
+    for wanted in (True, False):
+        listed = http("GET", f"/v1/users?isDisabled={str(wanted).lower()}")["users"]
+        expect(listed and listed == [one for one in everybody if one["isDisabled"] == wanted])
+    expect(not http("POST", disable, {"isDisabled": False})["isDisabled"])
+    expect(not http("PATCH", "/v1/settings/block.max", {"value": ""})["isSet"])
 
 
 def pages(path, query):

@@ -255,7 +255,6 @@ def replies_can_be_written_back():
     room["options"]["name"] = "Operations"
     changed = call("PATCH", "/v1/rooms/ops", room).json()
     expect(changed["name"] == "Operations" and changed["hasPassword"], changed)
-    expect("read-only and ignored: name," in changed["notice"], changed)
     call("PATCH", "/v1/rooms/ops", room, 409)
     call("PATCH", "/v1/rooms/op", changed, 400)
     ban = {"user": "bob", "affiliation": "outcast"}

@@ -20,6 +20,8 @@ ROLES = ("anyone", "sender", "presence", "viewer", "auditor", "helpdesk", "opera
 # The value of a required field or of the path's variable, by its name or by SERVICE.name.
 VALUES = {
     "isOff": True,
+    "isDisabled": False,
+    "Setting_Set.value": "",
     "address": NOBODY,
     "addresses": [NOBODY],
     "affiliation": "member",
@@ -40,6 +42,7 @@ VALUES = {
     "order": "FALLBACK",
     "options": {"name": "x"},
     "owner": "alice",
+    "password": "quartz-lantern-meadow",
     "policy": "forever",
     "redirectUris": ["https://localhost/"],
     "role": "viewer",

@@ -320,8 +320,8 @@ static bool cli_change_build(struct cli_change *c, const struct config_file_item
     struct object_error error;
     o->wanted =
         o->now ? object_value_clone(o->now, c->arena) : object_rules_new(kind, c->arena);
-    o->fields =
-        arena_zeroed(c->arena, (item->field_count + 2 * kind->field_count) * sizeof(char *));
+    o->fields = arena_zeroed(c->arena,
+                             (item->field_count + 2 * kind->field_count + 1) * sizeof(char *));
     *object_value_name(o->wanted) = o->now ? *object_value_name(o->now) : item->name;
     for (size_t i = 0; o->now && i < kind->field_count; i++) /* stored, but not returned */
         if ((kind->fields[i].flags & OBJECT_SECRET) &&
@@ -349,6 +349,8 @@ static bool cli_change_send(struct cli_change *c, const struct config_file_item 
         cli_change_compare(c, o);
     if (o->now && o->count == 0)
         return true;
+    if (o->count == 0) /* the defaults need `fields` */
+        o->fields[o->count++] = UNCONST("name");
     *object_value_name(request) = item->name;
     /* No version check: background work changes some objects. */
     *object_value_version(o->wanted) = 0;

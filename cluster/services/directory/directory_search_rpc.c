@@ -108,8 +108,9 @@ static const char *search_take(struct directory_index_query *query,
     else if (request->sort[0] && strcmp(request->sort, "address") != 0)
         return "the order must be address, name or last-seen";
     query->is_descending = request->descending;
-    query->without =
-        DIRECTORY_INDEX_REMOTE | (request->is_disabled ? DIRECTORY_INDEX_ENABLED : 0U);
+    query->without = DIRECTORY_INDEX_REMOTE |
+                     (request->is_disabled ? DIRECTORY_INDEX_ENABLED : 0U) |
+                     (request->is_enabled ? DIRECTORY_INDEX_DISABLED : 0U);
     query->max = !request->page_size ? SEARCH_PAGE : MIN(request->page_size, SEARCH_PAGE_MAX);
     query->after = span_text(search_is_by_address(query) ? request->page_token : "");
     if (!search_is_by_address(query) && request->page_token[0] &&

@@ -51,6 +51,8 @@ struct object_hooks {
     void (*explain)(const struct statedb_view *view, struct span name, struct arena *arena,
                     struct object_error *ret_error);
     const char *key_field; /* the list's sort key, if not "name"; audit records show it */
+    /* Adapts the defaults of an object that the API creates to the cluster. */
+    void (*preset)(struct object_edit *edit);
     /* Runs before the field rules, except for a deletion. May fill in the object, or return
      * false with edit->error set. */
     bool (*prepare)(struct object_edit *edit);

@@ -348,38 +348,7 @@ static bool object_call_check_secrets(struct rpc_call *call, struct object_edit 
     if (!edit->former || !edit->object)
         return true;
     const struct object_request r = object_request_of(call, edit->kind);
-    call->warning = NULL; /* of an earlier attempt */
     return object_secret_check(edit, r.fields, r.field_count);
-}
-
-/* Without `fields`, proto3 cannot tell false from absent, so a default of true is not applied.
- */
-static void object_call_note_switches(struct rpc_call *call, struct object_edit *edit)
-{
-    CLEANUP(strbuf_done) struct strbuf text = {0};
-
-    if (object_value_count(call->request, "fields") > 0)
-        return;
-    for (size_t i = 0; i < edit->kind->field_count; i++) {
-        const struct object_field *field = &edit->kind->fields[i];
-        if (field->fallback && strcmp(field->fallback, "true") == 0 &&
-            object_value_is_empty(edit->object, field->name))
-            strbuf_printf(&text, "%s%s", text.size ? ", " : "", field->name);
-    }
-    if (text.size == 0)
-        return;
-    strbuf_add_text(&text, ": false instead of the default true, because `fields` is empty");
-    call->warning = arena_text(&call->arena, strbuf_span(&text));
-}
-
-static void object_call_add_warning(struct rpc_call *call, const char *warning)
-{
-    CLEANUP(strbuf_done) struct strbuf text = {0};
-
-    if (call->warning)
-        strbuf_printf(&text, "%s; ", call->warning);
-    strbuf_add_text(&text, warning);
-    call->warning = arena_text(&call->arena, strbuf_span(&text));
 }
 
 static void object_call_attempt(struct rpc_call *call)
@@ -393,10 +362,7 @@ static void object_call_attempt(struct rpc_call *call)
         object_edit_stage(&c->edit) && object_call_check_secrets(call, &c->edit);
     if (is_staged && !c->edit.object && c->edit.op && object_rpc_version(call))
         c->edit.op->expected_version = object_rpc_version(call);
-    if (is_staged && !c->edit.former)
-        object_call_note_switches(call, &c->edit);
-    if (is_staged && c->edit.warning)
-        object_call_add_warning(call, c->edit.warning);
+    call->warning = is_staged ? c->edit.warning : NULL;
     if (is_staged && hooks->approve)
         hooks->approve(call, &c->edit);
     else
@@ -421,12 +387,34 @@ static void object_call_begin(struct rpc_call *call,
     object_call_attempt(call);
 }
 
+/* Without `fields`, proto3 cannot tell false from absent. That matters where the default is
+ * true. */
+static bool object_has_clear_switches(struct object_edit *edit, const void *given)
+{
+    for (size_t i = 0; i < edit->kind->field_count; i++) {
+        const char *name = edit->kind->fields[i].name;
+        if (object_value_field(given, name)->type == PROTOBUF_C_TYPE_BOOL &&
+            object_value_is_empty(given, name) && !object_value_is_empty(edit->object, name))
+            return object_value_fail(&edit->error, RPC_STATUS_INVALID_ARGUMENT,
+                                     "name the fields that you set in `fields`",
+                                     "%s may be false or omitted, and its default is true",
+                                     name);
+    }
+    return true;
+}
+
 static bool object_prepare_create(struct rpc_call *call, struct object_edit *edit)
 {
     const struct object_kind *kind = edit->kind;
     const struct object_request r = object_request_of(call, edit->kind);
 
     edit->object = object_rules_new(kind, &call->arena);
+    if (object_edit_hooks(kind)->preset)
+        object_edit_hooks(kind)->preset(edit);
+    if (r.field_count == 0 && !object_has_clear_switches(edit, r.object)) {
+        object_rpc_fail(call, &edit->error);
+        return false;
+    }
     for (size_t i = 0; r.field_count == 0 && i < kind->field_count; i++)
         if (!(kind->fields[i].flags & OBJECT_READ_ONLY))
             object_value_copy(edit->object, r.object, kind->fields[i].name);
