@@ -226,7 +226,7 @@ seed_messages() { # ADDRESS...
 sync_users() { # NODE TEMPLATE
     put "$1" ldap corporate --server "$(ldap_uri)" --ca-certificate "$pki/ca.pem" \
         --bind-dn "cn=admin,$ldap_suffix" --bind-password-stdin \
-        --search-base "ou=people,$ldap_suffix" --template "$2" --sync-interval 1 --sync-unit day
+        --search-base "ou=people,$ldap_suffix" --template "$2"
     run_on "$1" ldap sync corporate
     run_on "$1" ldapauth update --enabled
 }

@@ -48,7 +48,7 @@ def as_presence_gateway():
         node.start().add_users("erin", "frank")
         node.ctl("user", "link", "erin", "frank")
         node.ctl("acl", "add", kamailio().address)
-        node.ctl("gateway", "add", "pbx", "--address", kamailio().address)
+        node.ctl("gateway", "add", "pbx", "--address", kamailio().address, "--transport=tcp")
         frank, erin = signed_in(node, "frank"), signed_in(node, "erin")
         phone.publish(pidf(phone.user, activity="on-the-phone"))
         frank.until(lambda e: e.findtext(CLIENT + "status") == "On the phone", LIMIT_S)
@@ -67,7 +67,8 @@ def as_destination_of_the_trunk():
         kamailio()
         lamp = phone.subscribe(phone.user, status=None)
         lamp.next()  # Kamailio can send a later NOTIFY before the first
-        node.ctl("trunk", "add", "out", "--destination", kamailio().address, "--publish")
+        node.ctl("trunk", "add", "out", "--destination", kamailio().address, "--publish",
+                 "--transport=tcp")
         node.ctl("line", "state", "frank", "busy")
         lamp.until(lambda notify: "on-the-phone" in notify.body)
         node.ctl("line", "state", "frank", "idle")

@@ -143,7 +143,8 @@ def users_change_only_after_their_number_is_confirmed() -> None:
         return bool(ctl_json(t1, "enduser", "show", user).get("publishPhonePresence"))
 
     with browser().open(t1) as page:
-        t1.ctl("trunk", "add", "central", "--destination", n1.address, "--publish")
+        t1.ctl("trunk", "add", "central", "--destination", n1.address, "--publish",
+               "--transport=tcp")
         page.go("deployment")
         see_state(page, "phone", "Needs a fix")
         page.see(step("phone"), "no user has publish_phone_presence")

@@ -225,7 +225,7 @@ def connections_are_tested_before_and_after_saving():
         act(page, row("tested"), "Sync")
         page.see(row("tested"), "Synchronized")
         page.go("ldap")
-        page.see(section("LDAP sync"), "Not scheduled")
+        page.see(section("LDAP directories"), "hour")
         act(page, "main", "Preview")
         page.go("jobs")
         view(page, "tr:has-text('Preview'):has-text('succeeded')", "Report", "erin")

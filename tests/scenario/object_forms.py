@@ -131,6 +131,25 @@ def connections_are_tested_before_they_are_stored():
     s.central.ctl("ldap", "remove", "new", "--yes")
 
 
+@case
+def new_objects_have_safe_defaults():
+    s = site()
+    for node, noun, options, wanted in (
+        (s.central, "ldap", ("--server", f"ldaps://{free_address()}", "--search-base", "dc=x"),
+         {"syncInterval": 1, "syncUnit": "hour"}),
+        (s.central, "gateway", ("--address", free_address()), {"transport": "tls"}),
+        (s.telephony, "trunk", ("--destination", free_address()), {"transport": "tls"}),
+        (s.central, "template", (), {"imEnabled": True}),
+        (s.telephony, "template", (), {"imEnabled": False}),
+    ):
+        made = ctl_json(node, noun, "add", "plain", *options)
+        node.ctl(noun, "remove", "plain", "--yes")
+        expect(wanted.items() <= made.items(), noun, made)
+    config(s.central, "apply", {"template": [{"name": "plain"}]})
+    expect(ctl_json(s.central, "template", "show", "plain")["homeCluster"], "a name alone")
+    s.central.ctl("template", "remove", "plain", "--yes")
+
+
 def config(node, verb, document, *options, code=0):
     path = node.folder / "site.yaml"
     path.write_text(document if isinstance(document, str) else yaml.safe_dump(document))
@@ -261,7 +280,7 @@ def both_states(s):
                 "address": free_address(),
                 "other_addresses": free_address(),
                 "port": 1,
-                "transport": "tls",
+                "transport": "udp",
                 "telephony_cluster": "a",
                 "tls_context": "a",
                 "subscribe": False,
@@ -511,7 +530,7 @@ def both_states(s):
             {"name": "a", "destinations": a},
             {
                 "destinations": b,
-                "transport": "tls",
+                "transport": "udp",
                 "ca_certificate": ca,
                 "is_publish_trunk": True,
                 "expires": 9,

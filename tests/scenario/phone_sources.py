@@ -336,7 +336,8 @@ def calls_cross_the_trunk_and_end_with_their_source():
     remote.ctl("line", "add", 1001, "--user", user)
     node().ctl("acl", "add", remote.address)
     add_gateway(node(), remote.address)
-    remote.ctl("trunk", "add", "up", "--destination", node().address, "--publish")
+    remote.ctl("trunk", "add", "up", "--destination", node().address, "--publish",
+               "--transport=tcp")
     with PhonePeer() as pbx:
         remote.ctl("acl", "add", pbx.address)
         node().ctl("acl", "add", pbx.address)

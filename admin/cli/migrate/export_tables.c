@@ -113,14 +113,22 @@ static bool tables_finish_profile(struct export_tables_row *row)
     return true;
 }
 
+#define TABLES_IM_ENABLED "ENABLE USER FOR UNIFIED CM IM AND PRESENCE"
+
 static const struct tables_column tables_template_columns[] = {
     {"NAME", "name", true},
     {"DESCRIPTION", "description", false},
     {"HOME CLUSTER", "home_cluster", true},
-    {"ENABLE USER FOR UNIFIED CM IM AND PRESENCE", "im_enabled", false},
+    {TABLES_IM_ENABLED, "im_enabled", false},
     {"INCLUDE MEETING INFORMATION IN PRESENCE", "calendar_presence", false},
     {"SERVICE PROFILE", "service_profile", false},
 };
+
+/* Unified CM's default differs from a central cluster's. */
+static bool tables_finish_template(struct export_tables_row *row)
+{
+    return tables_cell(row, TABLES_IM_ENABLED)[0] || tables_set(row, "im_enabled", "false");
+}
 
 /* ---- LDAP ------------------------------------------------------------------------------- */
 
@@ -229,7 +237,8 @@ static bool tables_finish_directory(struct export_tables_row *row)
     if (tables_cell(row, "LDAP ATTRIBUTE 1")[0])
         tables_warn(row, "it uses the preset attributes; compare them with Unified CM's");
     const bool has_groups = strcasestr(scope, "group") || strcmp(scope, "1") == 0;
-    return tables_set(row, "sync_groups", has_groups ? "true" : "");
+    return tables_set(row, "sync_interval", "0") &&
+           tables_set(row, "sync_groups", has_groups ? "true" : "");
 }
 
 static const struct tables_column tables_authentication_columns[] = {
@@ -272,7 +281,8 @@ static const struct {
      tables_finish_service},
     {"service profiles", &kinds_telephony_profile, TABLES_COLUMNS(tables_profile_columns),
      tables_finish_profile},
-    {"templates", &kinds_directory_template, TABLES_COLUMNS(tables_template_columns), NULL},
+    {"templates", &kinds_directory_template, TABLES_COLUMNS(tables_template_columns),
+     tables_finish_template},
     {"LDAP settings", &kinds_ldap_system, TABLES_COLUMNS(tables_system_columns),
      tables_finish_system},
     {"LDAP filters", &kinds_ldap_filter, TABLES_COLUMNS(tables_filter_columns), NULL},

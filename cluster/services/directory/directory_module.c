@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/services/directory/directory_module.h"
 
+#include "cluster/services/config/node_config.h"
 #include "cluster/services/directory/directory_appuser.h"
 #include "cluster/services/directory/directory_change.h"
 #include "cluster/services/directory/directory_domain.h"
@@ -33,6 +34,12 @@ static void directory_remove_user(struct rpc_call *call, const void *object)
     directory_user_rpc_remove_account(call, user->address, &user->base);
 }
 
+static void directory_preset_template(struct object_edit *edit)
+{
+    Admin__FeatureGroupTemplate *template = edit->object;
+    template->im_enabled = edit->node->kind == NODE_CONFIG_CENTRAL;
+}
+
 static bool directory_stage_template(struct object_edit *edit)
 {
     if (edit->former && edit->object)
@@ -53,7 +60,9 @@ static const struct object_hooks directory_hooks[] = {
      .stage = directory_change_stage,
      .remove = directory_remove_user},
     {.kind = &kinds_directory_app_user, .stage = directory_appuser_stage},
-    {.kind = &kinds_directory_template, .stage = directory_stage_template},
+    {.kind = &kinds_directory_template,
+     .preset = directory_preset_template,
+     .stage = directory_stage_template},
 };
 
 static const struct check_report_family directory_checks[] = {

@@ -121,7 +121,7 @@ static void ldap_check_schedule(struct check_report *c, const Admin__LdapDirecto
     const char *update = ldap_check_join(arena, "presencectl ldap update", d->name);
     if (ldap_schedule_interval_us(d) == 0)
         check_report_add(c, "ldap.schedule", CHECK_REPORT_WARN,
-                         ldap_check_join(arena, update, "--sync-interval 1 --sync-unit day"),
+                         ldap_check_join(arena, update, "--sync-interval 1 --sync-unit hour"),
                          "directory %s has no sync schedule, so users who leave stay enabled",
                          d->name);
 }

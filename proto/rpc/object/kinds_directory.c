@@ -128,7 +128,9 @@ const struct object_kind kinds_directory_app_user = {
 static const struct object_field template_fields[] = {
     {"home_cluster", "Whether this is the home cluster of new users.", .flags = OBJECT_COLUMN,
      .fallback = "true"},
-    {"im_enabled", "Whether new users get IM and presence here.", .flags = OBJECT_COLUMN},
+    {"im_enabled",
+     "Whether new users get IM and presence here; on a telephony cluster the default is false.",
+     .flags = OBJECT_COLUMN, .fallback = "true"},
     {"calendar_presence", "Whether the meetings of new users show as presence.", .flags = 0},
     {"service_profile", "The service profile of new users.", .flags = OBJECT_COLUMN,
      .refers = KINDS_TELEPHONY_PROFILE},

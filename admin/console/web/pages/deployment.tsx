@@ -198,7 +198,7 @@ function LdapSteps({ config: { templates, directories, authentication }, syncs, 
         noun="ldap"
         title={t("Add the LDAP directory, with the template")}
         objects={directories}
-        values={{ syncInterval: 1, syncUnit: "day", featureGroupTemplate: template?.name }}
+        values={{ featureGroupTemplate: template?.name }}
         required={["featureGroupTemplate"]}
         checks={["ldap.directory", "deployment.template"]}
       />
@@ -316,7 +316,7 @@ function CentralSteps(site: Site) {
         title={t("Add each IM domain of the LDAP users")}
         objects={domains}
         values={{ authentication: "ldap" }}
-        checks={["auth.mechanisms", "auth.scram", "auth.plain"]}
+        checks={["auth.mechanisms", "auth.plain"]}
       />
       <LdapSteps {...site} />
       <ObjectStep

@@ -55,7 +55,8 @@ type Group = [title: string, entries: Entry[]];
 const OBJECT_VIEWS = new Map<Kind, Page["View"]>();
 
 export function objectPage(kind: Kind): Page {
-  const View = OBJECT_VIEWS.get(kind) ?? (() => <Objects kind={kind} />);
+  const View: Page["View"] =
+    OBJECT_VIEWS.get(kind) ?? (({ live }) => <Objects kind={kind} live={live} />);
   OBJECT_VIEWS.set(kind, View); // a new function would lose the page's state at each event
   return { path: `objects/${kind.noun}`, title: pluralOf(kind), View };
 }

@@ -2,9 +2,9 @@
 // The page of any kind of configuration object, built from its schema.
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
-import { may, type Kind, type StoredObject } from "../core/api";
+import { may, type Kind, type StoredObject, type Values } from "../core/api";
 import { formatValue, label, t, translate } from "../core/i18n";
-import { useLoad, useQuery } from "../core/live";
+import { useLoad, useQuery, type Live } from "../core/live";
 import { Action } from "../ui/action";
 import { sectionsOf } from "../ui/field";
 import { CreateObject, EditObject, pluralOf, testConnection, titleOf } from "../ui/object";
@@ -140,9 +140,12 @@ export function Singleton({ kind }: { kind: Kind }) {
 
 export function Collection({
   kind,
+  defaults,
   extraActions,
 }: {
   kind: Kind;
+  /** Of a new object, where they depend on the cluster. */
+  defaults?: Values;
   extraActions?: (object: StoredObject) => ComponentChildren;
 }) {
   const [prefix, setPrefix] = useState("");
@@ -159,7 +162,7 @@ export function Collection({
       {["line", "enduser"].includes(kind.noun) && (
         <Search name={t("Name begins with")} search={setPrefix} />
       )}
-      <CreateObject kind={kind} look="primary" />
+      <CreateObject kind={kind} values={defaults} look="primary" />
     </>
   );
   return (
@@ -203,6 +206,11 @@ export function Collection({
   );
 }
 
-export function Objects({ kind }: { kind: Kind }) {
-  return kind.singleton ? <Singleton kind={kind} /> : <Collection kind={kind} />;
+export function Objects({ kind, live }: { kind: Kind; live: Live }) {
+  const defaults = kind.noun === "template" ? { imEnabled: live.kind === "central" } : {};
+  return kind.singleton ? (
+    <Singleton kind={kind} />
+  ) : (
+    <Collection kind={kind} defaults={defaults} />
+  );
 }

@@ -174,7 +174,6 @@ bool phone_setup_stage(struct object_edit *edit)
         gateway = setup_new(edit, &kinds_phone_gateway, cluster->name);
         gateway->address = cluster->address;
         gateway->telephony_cluster = cluster->name;
-        gateway->transport = arena_text(edit->arena, SPAN("tls"));
         is_good = setup_put(edit, &kinds_phone_gateway, NULL, gateway);
     }
     if (is_good && !setup_find(edit, &kinds_phone_acl, cluster->address)) {
