@@ -142,14 +142,16 @@ static void import_sift(struct rpc_call *call, const struct statedb_view *view)
 {
     struct import *import = call->user;
     struct hashmap seen = {0};
+    static const struct cluster_settings no_policy;
     struct cluster_settings settings;
     cluster_settings_get(&settings, view);
     for (size_t i = 0; i < import->ask->n_rows; i++) {
         const Admin__ImportRow *row = import->ask->rows[i];
         struct object_error error;
         const char *user = directory_account_new(view, &call->arena, row->user, &error);
-        if (!user ||
-            !directory_password_check(&settings, span_text(row->password), "", user, &error)) {
+        const bool is_exempt = row->is_migrated && call->caller.role == RPC_ROLE_ADMIN;
+        if (!user || !directory_password_check(is_exempt ? &no_policy : &settings,
+                                               span_text(row->password), "", user, &error)) {
             import_refuse(call, row->line, user ? user : row->user, error.status,
                           rpc_call_text(call, error.text));
             continue;

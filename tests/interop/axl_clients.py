@@ -176,7 +176,7 @@ def entities():
                 "serviceProfile": "central",
                 "telephoneNumber": "2000",
             },
-            {"password": "hidden", "presenceGroupName": "Standard Presence group"},
+            {"password": "hidden 4 owls fly", "presenceGroupName": "Standard Presence group"},
             {"department": "Sales", "homeCluster": False},
         ),
         (
@@ -185,7 +185,7 @@ def entities():
                 "userid": "tool",
                 "associatedGroups": {"userGroup": [{"name": "Standard AXL API Access"}]},
             },
-            {"password": "hidden"},
+            {"password": "hidden 4 owls fly"},
             {"associatedGroups": {"userGroup": [{"name": "Admin-3rd Party API"}]}},
         ),
         (
@@ -353,7 +353,7 @@ def zeep_reads_servers_and_parameters():
 def npm_cisco_axl():
     operations = [
         ("getCCMVersion", {}),
-        ("addUser", {"user": {"userid": "nina", "lastName": "N & M", "password": "first"}}),
+        ("addUser", {"user": {"userid": "nina", "lastName": "N & M", "password": "4 owls fly"}}),
         ("updateUser", {"userid": "nina", "imAndPresenceEnable": "true"}),
         ("listUser", {"searchCriteria": {"userid": "nin%"}, "returnedTags": {"lastName": ""}}),
         (
@@ -391,7 +391,7 @@ def npm_cisco_axl():
     expect([user["lastName"] for user in users["result"]["user"]] == ["N & M"], users)
     expect(rows["result"]["row"] == [{"hostnameorip": "x.test"}], rows)
     expect("not found" in absent["fault"], absent)
-    expect(can_sign_in(node(), "nina", "first"))
+    expect(can_sign_in(node(), "nina", "4 owls fly"))
 
 
 @case

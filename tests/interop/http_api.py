@@ -64,7 +64,8 @@ def curl(*arguments):
 
 @case
 def users_by_curl():
-    made = json.loads(curl("-d", '{"user": "dora", "password": "pw"}', "http://localhost/v1/users"))
+    dora = '{"user": "dora", "password": "4 owls fly"}'
+    made = json.loads(curl("-d", dora, "http://localhost/v1/users"))
     expect(made["user"] == f"dora@{DOMAIN}", made)
     curl(
         "--http2-prior-knowledge",
@@ -81,7 +82,8 @@ def users_by_curl():
 
 @case
 def an_object_can_be_sent_back_as_it_was_read():
-    made = call("POST", "/v1/appUsers", {"name": "app", "password": "pw", "roles": ["axl"]})
+    app = {"name": "app", "password": "a rather long one", "roles": ["axl"]}
+    made = call("POST", "/v1/appUsers", app)
     expect(
         "password" not in made.json() and made.headers["etag"] == f'"{made.json()["version"]}"',
         made.text,

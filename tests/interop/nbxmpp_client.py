@@ -212,9 +212,9 @@ def commands_and_a_new_password():
     form.type_ = "submit"
     told = dave.ask("AdHoc", "execute_command", asked, AdHocAction.COMPLETE, form)
     expect(told.status.name == "COMPLETED" and not told.notes, told)
-    dave.ask("Register", "change_password", "another")
+    dave.ask("Register", "change_password", "another long phrase")
     dave.leave()
-    expect(can_sign_in(server(), "dave", "another"), "the password is the old one")
+    expect(can_sign_in(server(), "dave", "another long phrase"), "the password is the old one")
 
 
 if __name__ == "__main__":

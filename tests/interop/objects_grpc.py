@@ -66,7 +66,7 @@ def user(method, **fields):
 def create_applies_defaults_to_fields_not_named():
     plain = user("Create", object={"name": "plain"})
     expect(not plain.im_enabled and plain.address == "plain@im.test" and plain.uuid, plain)
-    masked = user("Create", name="masked", object={"title": "x", "password": "p"},
+    masked = user("Create", name="masked", object={"title": "x", "password": "4 owls fly"},
                   fields=["title", "password"])
     expect(masked.im_enabled and masked.title == "x" and not masked.password, masked)
     expect(user("Create", name="MASKED") == CODE.ALREADY_EXISTS)

@@ -128,12 +128,13 @@ def status_on_the_socket():
 @case
 def a_user_from_create_to_remove():
     api = local()
-    user = api("UserService.Create", user="grpc-user", password="one secret")
+    user = api("UserService.Create", user="grpc-user", password="1 owl flies")
     expect(user.user.startswith("grpc-user@"), user)
-    again = api.fails(CODE.ALREADY_EXISTS, "UserService.Create", user="grpc-user", password="x")
+    again = api.fails(CODE.ALREADY_EXISTS, "UserService.Create", user="grpc-user",
+                      password="3 owls fly")
     hints = [value for key, value in again.trailing_metadata() if key == "presenced-hint"]
     expect(len(hints) == 1 and "passwd" in hints[0], hints)
-    api("UserService.SetPassword", user="Grpc-User", password="two secrets")
+    api("UserService.SetPassword", user="Grpc-User", password="2 owls fly")
     found = api("UserService.Get", user=user.user)
     expect(sorted(found.mechanisms) == ["SCRAM-SHA-1", "SCRAM-SHA-256", "SCRAM-SHA-512"], found)
     api("UserService.Remove", user="grpc-user")
@@ -144,8 +145,8 @@ def a_user_from_create_to_remove():
 def import_tells_each_refused_row():
     api = local()
     row = GetMessageClass(POOL.FindMessageTypeByName("presenced.admin.v1.ImportRow"))
-    rows = [row(line=i + 1, user=f"import{i}", password=f"p{i}") for i in range(20)]
-    rows += [row(line=21, user="import3", password="again"),
+    rows = [row(line=i + 1, user=f"import{i}", password=f"{i} owls fly") for i in range(20)]
+    rows += [row(line=21, user="import3", password="owls again"),
              row(line=22, user="a b", password="x"),
              row(line=23, user="someone@elsewhere.example", password="x"),
              row(line=24, user="nopassword", password="")]

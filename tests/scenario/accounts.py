@@ -106,7 +106,7 @@ def stranger():
     return wire, wire.features()
 
 
-def register(wire, name, password="p"):
+def register(wire, name, password="4 owls fly"):
     return wire.ask(f"<query xmlns='{REGISTER}'><username>{name}</username>"
                     f"<password>{password}</password></query>", "set")
 
@@ -133,7 +133,7 @@ def a_stranger_makes_an_account():
     expect(condition(register(wire, taken)) == "conflict", "somebody else's account")
     expect(condition(register(wire, "Admin")) == "not-allowed", "a reserved name")
     expect(register(wire, new).get("type") == "result", "no account")
-    expect(wire.plain(new, "p").tag == SASL + "success", "it cannot sign in on the same stream")
+    expect(wire.plain(new, "4 owls fly").tag == SASL + "success", "it cannot sign in on the same stream")
     wire.cut()
     server().ctl("setting", "set", "registration.per_hour", "1")
     wire, _ = stranger()

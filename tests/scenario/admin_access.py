@@ -212,13 +212,13 @@ def an_ldap_password_logs_in():
 def the_trail_has_changes_and_refusals_without_secrets():
     second = cluster().nodes[1]
     second.ctl("log", "set", "error")
-    second.ctl("user", "add", "audited", "--password-stdin", stdin="hunter2")
+    second.ctl("user", "add", "audited", "--password-stdin", stdin="hunter2 owls fly by")
     second.ctl("user", "disable", "audited")
     second.ctl("user", "enable", "audited")
     second.ctl(
         "setting", "set", f"component.a.{DOMAIN}", "--password-stdin", stdin="hunter2-and-more"
     )
-    second.ctl("appuser", "add", "audited", "--password-stdin", stdin="hunter2")
+    second.ctl("appuser", "add", "audited", "--password-stdin", stdin="hunter2 owls fly by")
     second.add_users("hunter")
     second.ctl("user", "remove", "audited-nobody", "--yes", may_fail=True)
     call(client(ctl("apitoken", "add", "audited", "--role", "viewer")), "/v1/sessions:end", {}, 403)
@@ -245,7 +245,7 @@ def the_trail_has_changes_and_refusals_without_secrets():
     )
     everything = json.dumps(records())
     expect(
-        "hunter2" not in everything
+        "hunter2 owls fly by" not in everything
         and "Zq-" not in everything
         and "wrong-password" not in everything,
         everything,

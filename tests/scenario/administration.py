@@ -20,6 +20,7 @@ COMMANDS = "http://jabber.org/protocol/commands"
 ADMIN = "http://jabber.org/protocol/admin"
 C = "{" + COMMANDS + "}"
 X = "{jabber:x:data}"
+FIRST, SECOND = "1 owl flies", "2 owls fly"  # passwords
 
 
 def administrator(role="admin"):
@@ -90,8 +91,8 @@ def roles_are_those_of_the_api():
     victim, = people("victim")
     wire = administrator("helpdesk")
     refused(run(wire, "delete-user", accountjids=bare(victim)), "requires the role operator")
-    done(run(wire, "change-user-password", accountjid=bare(victim), password="another"))
-    expect(can_sign_in(server(), victim, "another"), "the password is the old one")
+    done(run(wire, "change-user-password", accountjid=bare(victim), password="quite another"))
+    expect(can_sign_in(server(), victim, "quite another"), "the password is the old one")
     server().ctl("user", "role", wire.jid.split("@")[0], "none")
     expect(condition(request(wire, "announce")) == "forbidden", "the role has stayed")
     wire.leave()
@@ -116,20 +117,20 @@ def life_of_an_account():
     wire = administrator()
     name, = people("x")
     new = "new" + name
-    done(run(wire, "add-user", accountjid=bare(new), password="p", password_verify="p"))
-    expect(can_sign_in(server(), new, "p"), "the new user cannot sign in")
-    refused(run(wire, "add-user", accountjid=bare(new), password="p", password_verify="p"),
+    done(run(wire, "add-user", accountjid=bare(new), password=FIRST, password_verify=FIRST))
+    expect(can_sign_in(server(), new, FIRST), "the new user cannot sign in")
+    refused(run(wire, "add-user", accountjid=bare(new), password=FIRST, password_verify=FIRST),
             "already")
-    refused(run(wire, "add-user", accountjid=bare(new), password="p", password_verify="q"),
+    refused(run(wire, "add-user", accountjid=bare(new), password=FIRST, password_verify="q"),
             "do not match")
     done(run(wire, "disable-user", accountjids=bare(new)))
-    expect(not can_sign_in(server(), new, "p"), "a disabled user signs in")
-    done(run(wire, "change-user-password", accountjid=bare(new), password="r"))
-    expect(not can_sign_in(server(), new, "r"), "another password has enabled the user")
+    expect(not can_sign_in(server(), new, FIRST), "a disabled user signs in")
+    done(run(wire, "change-user-password", accountjid=bare(new), password=SECOND))
+    expect(not can_sign_in(server(), new, SECOND), "another password has enabled the user")
     done(run(wire, "reenable-user", accountjids=bare(new)))
-    expect(can_sign_in(server(), new, "r"), "the user is still disabled")
+    expect(can_sign_in(server(), new, SECOND), "the user is still disabled")
     done(run(wire, "delete-user", accountjids=[f"{bare(new)}/desk", bare(name)]))
-    expect(not can_sign_in(server(), new, "r"), "the user is still there")
+    expect(not can_sign_in(server(), new, SECOND), "the user is still there")
     refused(run(wire, "delete-user", accountjids=bare(new)), "there is no user")
     wire.leave()
 

@@ -202,7 +202,7 @@ def one_node_goes_on():
         had = texts(bob, bare(user))
         expect(had[-200:] == [f"{user} {n}" for n in range(1, 201)], user, len(had))
     bob.leave()
-    left.ctl("user", "add", "dave", "--password-stdin", stdin="x\n")  # it leads
+    left.ctl("user", "add", "dave", "--password-stdin", stdin="4 owls fly\n")  # it leads
 
     for node in lost:  # both at once: they would be a majority
         node.spawn()

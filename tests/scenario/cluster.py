@@ -350,12 +350,12 @@ def no_majority():
                                                               may_fail=True).stderr, 20)
     says(left.ctl("cluster", "status", may_fail=True), DEGRADED, "1 of 3 voters", "restart:",
          *(n.name for n in gone))
-    done = left.ctl("user", "add", "early", "--password-stdin", stdin="secret\n", may_fail=True)
+    done = left.ctl("user", "add", "early", "--password-stdin", stdin="6 owls fly\n", may_fail=True)
     expect(done.returncode in (REFUSED, UNREACHABLE) and "leader" in done.stderr, done)
     for node in gone:
         node.start_blank()
     made.wait_well()
-    left.ctl("user", "add", "early", "--password-stdin", stdin="secret\n")
+    left.ctl("user", "add", "early", "--password-stdin", stdin="6 owls fly\n")
     for node in gone:
         wait_for("the user there", lambda: node.ctl("user", "show", "early",
                                                     may_fail=True).returncode == OK)
@@ -422,10 +422,10 @@ def witness():
         says(node.ctl("cluster", "status"), OK, "w1 is a witness")
     for arguments in (("user", "list"), ("session", "list"),
                       ("user", "add", "x", "--password-stdin")):
-        says(third.ctl(*arguments, stdin="x\n", may_fail=True), REFUSED, "witness")
+        says(third.ctl(*arguments, stdin="4 owls fly\n", may_fail=True), REFUSED, "witness")
     expect(not third.answers(), "a witness serves clients")
     first.kill()
-    second.ctl("user", "add", "later", "--password-stdin", stdin="secret\n")
+    second.ctl("user", "add", "later", "--password-stdin", stdin="6 owls fly\n")
     signed_in(second, "alice").leave()
     first.start()
     made.wait_well()
@@ -440,7 +440,7 @@ def orderly_stop_of_a_leader():
     leader = made.leader()
     expect(leader.stop() == 0, leader.tail())
     begun = time.monotonic()
-    made.living()[0].ctl("user", "add", f"after{begun:.0f}", "--password-stdin", stdin="secret\n")
+    made.living()[0].ctl("user", "add", f"after{begun:.0f}", "--password-stdin", stdin="6 owls fly\n")
     print(f"# a write {time.monotonic() - begun:.2f} s after the stop", flush=True)
     leader.start()
     made.wait_well()

@@ -136,13 +136,13 @@ def full_disk():
     made = cluster()
     node, third = made.followers()
     restart(node, "freespace.full=1+0")
-    says(node.ctl("user", "add", "early", "--password-stdin", stdin="x\n", may_fail=True), REFUSED,
+    says(node.ctl("user", "add", "early", "--password-stdin", stdin="4 owls fly\n", may_fail=True), REFUSED,
          "this node's disk is nearly full", "free up disk space")
-    third.ctl("user", "add", "one", "--password-stdin", stdin="x\n")
+    third.ctl("user", "add", "one", "--password-stdin", stdin="4 owls fly\n")
     wait_for("word of it", lambda: "disk is nearly full" in told(third))
     leader = made.leader()
     leader.kill()
-    third.ctl("user", "add", "two", "--password-stdin", stdin="x\n")
+    third.ctl("user", "add", "two", "--password-stdin", stdin="4 owls fly\n")
     wait_for("leader with room", lambda: made.leader() is third)
     leader.start()
     restart(node)
@@ -178,7 +178,7 @@ def wrong_state():
     node.process.allow(DAMAGED)
     # The first write spoils the hash. The status shows that before the next state check does.
     other = next(n for n in made.nodes if n is not node)
-    other.insist("user", "add", "first", "--password-stdin", stdin="x\n")
+    other.insist("user", "add", "first", "--password-stdin", stdin="4 owls fly\n")
     wait_for("report of the wrong state", lambda: "have different hashes" in told(other)
              or node.process.poll() is not None)
     code = write_until_end(made, node)
@@ -269,7 +269,7 @@ def consistent_reads():
     made = cluster()
     for turn in range(12):
         writer, reader = made.nodes[turn % 3], made.nodes[(turn + 1) % 3]
-        writer.ctl("user", "add", f"seen{turn}", "--password-stdin", stdin="x\n")
+        writer.ctl("user", "add", f"seen{turn}", "--password-stdin", stdin="4 owls fly\n")
         reader.ctl("--consistent", "user", "show", f"seen{turn}")
     left, *gone = made.nodes
     for node in gone:

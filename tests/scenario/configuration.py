@@ -97,7 +97,7 @@ def curl_alone():
             "oauthClients",
             {"name": tokens.CLIENT_ID, "redirectUris": [tokens.REDIRECT_URI]},
         )
-        curl(telephony, "appUsers", {"name": "axl", "password": "axl-secret", "roles": ["axl"]})
+        curl(telephony, "appUsers", {"name": "axl", "password": "a-rather-long-1", "roles": ["axl"]})
         wait_for("keys", lambda: curl(telephony, "oauth:listKeys")["keys"], 60)
         curl(
             central,
@@ -106,7 +106,7 @@ def curl_alone():
                 "name": "t1",
                 "address": telephony.address,
                 "axlUser": "axl",
-                "axlPassword": "axl-secret",
+                "axlPassword": "a-rather-long-1",
                 "caCertificate": ca,
             },
         )
@@ -185,14 +185,14 @@ def config_apply_alone():
         expect(
             not curl(site.telephony, "cluster")["isInitialised"], "a faulty file changed something"
         )
-        (node.folder / "axl.secret").write_text("axl-secret\r\n")
+        (node.folder / "axl.secret").write_text("a-rather-long-1\r\n")
         expect("+ telephony t1" in config(node, "diff", text, code=4), "diff lacks an addition")
         config(node, "apply", text)
         site.expect_working()
         expect("0 changes" in config(node, "diff", text), "a second run would change something")
         for cluster in (node, site.telephony):
             exported = cluster.ctl("config", "export").stdout
-            expect(MANAGER_PASSWORD not in exported and "axl-secret" not in exported, exported)
+            expect(MANAGER_PASSWORD not in exported and "a-rather-long-1" not in exported, exported)
             expect(
                 yaml.safe_load(exported)["ldap"][0]["bind_password"]["env"]
                 == "PRESENCED_LDAP_CORP_BIND_PASSWORD",

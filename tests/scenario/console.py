@@ -169,7 +169,7 @@ def deployment_by_the_console_alone():
             "Add",
             {"Name": tokens.CLIENT_ID, "Redirect URIs": tokens.REDIRECT_URI},
         )
-        step(telephony, "appuser", "Add", {"Name": "axl", "Password": "axl-secret"})
+        step(telephony, "appuser", "Add", {"Name": "axl", "Password": "a-rather-long-1"})
         tokens.wait_for_keys(site.telephony)
         step(
             central,
@@ -179,7 +179,7 @@ def deployment_by_the_console_alone():
                 "Name": "t1",
                 "Address": site.telephony.address,
                 "AXL user": "axl",
-                "AXL password": "axl-secret",
+                "AXL password": "a-rather-long-1",
                 "CA certificate": ca,
             },
         )

@@ -314,11 +314,11 @@ def users():
     done = []
     for turn in range(40 if cases.is_long else 6):
         done.append(f"u{turn}")  # this one must succeed, or the kill would test nothing
-        server.ctl("user", "add", done[-1], "--password-stdin", stdin="secret\n")
+        server.ctl("user", "add", done[-1], "--password-stdin", stdin="6 owls fly\n")
         killer = threading.Timer(chance.uniform(0, 0.4), server.kill)
         killer.start()
         for name in (f"u{turn}x{i}" for i in range(5)):
-            if server.ctl("user", "add", name, "--password-stdin", stdin="secret\n",
+            if server.ctl("user", "add", name, "--password-stdin", stdin="6 owls fly\n",
                           may_fail=True).returncode == 0:
                 done.append(name)
         killer.join()

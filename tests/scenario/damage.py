@@ -287,7 +287,7 @@ def nodes_that_are_all_damaged_repair_from_a_salvaged_one():
         for node in made.nodes:
             wait_for("status", lambda n=node: "no node with an intact copy" in
                      n.ctl("check", "raft", may_fail=True).stdout, LIMIT_S)
-        first.insist("user", "add", "dave", "--password-stdin", stdin="x\n")
+        first.insist("user", "add", "dave", "--password-stdin", stdin="4 owls fly\n")
         with repaired(made, second):
             first.stop()
             says(offline(first, "--salvage", first.config), OK, "messages from")

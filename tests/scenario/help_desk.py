@@ -134,7 +134,7 @@ def each_cause_of_a_failed_login_is_shown():
     told = [begin_scram(user)() for user in ("alice", "no.pass@mail.test", "late")]
     expect(told == [["not-authorized"]] * 3, "clients can tell the causes apart", told)
     expect({plain(user) for user in ("bob", "carol", "dave")} == {"account-disabled"})
-    ctl("user", "add", "late", "--password-stdin", stdin="late")
+    ctl("user", "add", "late", "--password-stdin", stdin="4 owls fly")
     for user, reason, hint in (
         ("alice", "wrong-password", ""),
         ("bob", "disabled", "user enable"),

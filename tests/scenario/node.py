@@ -254,9 +254,9 @@ def users_and_sessions():
     """add, passwd, show, list, remove; session list and end --revoke."""
     server = fresh()
     server.add_users("alice", "bob")
-    server.ctl("user", "passwd", "alice", "--password-stdin", stdin="another\n")
+    server.ctl("user", "passwd", "alice", "--password-stdin", stdin="quite another\n")
     wire = Wire(server, is_direct=True)
-    wire.login("alice", "another")
+    wire.login("alice", "quite another")
     jid = wire.bind("desk")
     listed = json.loads(server.ctl("session", "list", "-o", "json").stdout)["sessions"]
     expect([(s["user"], s["resource"]) for s in listed] == [(f"alice@{DOMAIN}", "desk")], listed)
@@ -269,7 +269,7 @@ def users_and_sessions():
     answer = Wire(server, is_direct=True)
     answer.open()
     answer.features()
-    expect("failure" in answer.plain("alice", "another").tag, "signed in after removal")
+    expect("failure" in answer.plain("alice", "quite another").tag, "signed in after removal")
     for arguments, code in ((("user", "add"), 2), (("nonsense",), 2), (("user", "show", "x"), 1)):
         done = server.ctl(*arguments, may_fail=True)
         expect(done.returncode == code, arguments, "ended with", done.returncode)

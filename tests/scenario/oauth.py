@@ -42,7 +42,7 @@ def new_user():
 
 def add_application(name, *roles):
     node().ctl("appuser", "add", name, "--password-stdin",
-               *[word for role in roles for word in ("--role", role)], stdin="app-secret")
+               *[word for role in roles for word in ("--role", role)], stdin="a-rather-long-one")
 
 
 def is_accepted(user, token):
@@ -210,7 +210,7 @@ def every_kind_of_revocation_ends_tokens_and_sessions():
 
     def cisco(user, name="revoker", **more):
         return http(node(), "GET", "/ssosp/token/revoke", params={"user_id": user, **more},
-                    auth=(name, "app-secret"))
+                    auth=(name, "a-rather-long-one"))
     ways = {"RFC 7009": lambda _, issued: http(node(), "POST", REVOKE, data={
                 "client_id": CLIENT_ID, "token": issued["refresh_token"]}).raise_for_status(),
             "Cisco": lambda user, _: expect(cisco(user, client_id=CLIENT_ID).json()
@@ -366,12 +366,12 @@ def application_logs_users_in():
     user = new_user()
     add_application("portal", "presence-api")
     add_application("provisioning", "axl")
-    expect("presence-api" in epas.try_login(node(), "provisioning", "app-secret")[1])
+    expect("presence-api" in epas.try_login(node(), "provisioning", "a-rather-long-one")[1])
     user_key = epas.login(node(), user, PASSWORD.format(user))
     expect(not epas.try_login(node(), user, user_key, element="app-session-id")[0])
     for end in (lambda key: epas.call(node(), key, "logout"),
                 lambda _: node().ctl("appuser", "remove", "portal", "--yes")):
-        app_key = epas.login(node(), "portal", "app-secret")
+        app_key = epas.login(node(), "portal", "a-rather-long-one")
         expect("end user" in epas.fault_of(epas.one_time_password, node(), app_key))
         key = epas.login(node(), user, app_key, element="app-session-id")
         expect(epas.system_config(node(), key)["Presence.UserAddress"] == f"{user}@{DOMAIN}")
@@ -425,15 +425,15 @@ def every_domain_is_served_on_every_transport():
     domain = "second.test"
     expect(attempt_domain_error(domain) == "host-unknown")
     node().ctl("domain", "add", domain)
-    node().ctl("user", "add", f"zoe@{domain}", "--password-stdin", stdin="zoe-secret")
-    token = get_tokens(node(), f"zoe@{domain}", "zoe-secret")["access_token"]
+    node().ctl("user", "add", f"zoe@{domain}", "--password-stdin", stdin="4 owls fly")
+    token = get_tokens(node(), f"zoe@{domain}", "4 owls fly")["access_token"]
     for kind, exchange in itertools.product((Wire, WebWire, BoshWire),
-                                            (oauthbearer(token), ("PLAIN", "\0zoe\0zoe-secret"))):
+                                            (oauthbearer(token), ("PLAIN", "\0zoe\04 owls fly"))):
         wire = tokens.bound(node(), exchange, domain, kind)
         expect(wire.jid.startswith(f"zoe@{domain}/"), wire.jid)
         wire.leave()
     expect(attempt(node(), oauthbearer(token)) == "not-authorized", "in the default domain")
-    expect(attempt(node(), ("PLAIN", "\0zoe\0zoe-secret")) == "not-authorized")
+    expect(attempt(node(), ("PLAIN", "\0zoe\04 owls fly")) == "not-authorized")
 
 
 def attempt_domain_error(domain):

@@ -196,8 +196,8 @@ def a_user_from_add_to_remove():
     ctl(OK, "user", "add", "carol", "--password-stdin", stdin="pässword 1\n", says="added")
     expect(can_sign_in(server(), "carol", "pässword 1"), "carol cannot sign in")
     ctl(REFUSED, "user", "add", "carol", "--password-stdin", stdin="x\n", says="hint: ")
-    ctl(OK, "user", "passwd", "carol", "--password-stdin", stdin="two", says="changed")
-    expect(can_sign_in(server(), "carol", "two"), "carol cannot sign in any more")
+    ctl(OK, "user", "passwd", "carol", "--password-stdin", stdin="two owls fly", says="changed")
+    expect(can_sign_in(server(), "carol", "two owls fly"), "carol cannot sign in any more")
     expect(not can_sign_in(server(), "carol", "pässword 1"), "old password")
     shown = as_parsed("user", "show", f"Carol@{DOMAIN}")
     expect(shown["user"] == f"carol@{DOMAIN}" and len(shown["mechanisms"]) == 3, shown)
@@ -369,7 +369,7 @@ def import_odd_files():
     ctl(OK, "user", "import", file, says="0 users created, 0 refused")
     file.write_text("user,password\n")
     ctl(OK, "user", "import", file, says="0 users created, 0 refused")
-    ctl(OK, "user", "import", "-", stdin="odd1,x", says="1 users created, 0 refused")
+    ctl(OK, "user", "import", "-", stdin="odd1,4 owls fly", says="1 users created, 0 refused")
 
 
 @case

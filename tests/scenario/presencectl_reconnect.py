@@ -175,7 +175,7 @@ def the_node_restarts_between_two_requests():
     expect(node.stop() == 0, node.tail())
     node.start()
     for name, (process, secret) in waiting.items():
-        secret.deliver("a password\n")
+        secret.deliver("a rather long one\n")
         says(result_of(process), OK, f"+ appuser {name}1", f"+ appuser {name}2")
 
 

@@ -345,17 +345,18 @@ def taken_port():
     """A default port may be taken; one that the node file names may not."""
     other = Server()
     try:
-        with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as squatter:
-            squatter.bind((other.address, 5060))
+        with socket.socket(socket.AF_INET, socket.SOCK_STREAM) as squatter:
+            squatter.bind((other.address, 5061))
+            squatter.listen()
             other.start()
-            expect("UDP port 5060 (listeners.sip)" in findings(other, "ports")["ports.skipped"])
+            expect("port 5061 (listeners.sips)" in findings(other, "ports")["ports.skipped"])
             with Agent(other, "alice", "tcp") as alice:
                 alice.request("OPTIONS", "alice", status=200)
             expect(other.stop() == 0)
-            other.write_config("listeners: {sip: {port: 5060}}\n")
+            other.write_config("listeners: {sips: {port: 5061}}\n")
             other.spawn()
             other.process.expect_end(1, 60)
-            expect("UDP port 5060" in other.tail(), other.tail())
+            expect("port 5061" in other.tail(), other.tail())
     finally:
         other.close()
 

@@ -436,9 +436,9 @@ def t23_users_of_two_subdomains_log_in_to_soap():
     tokens.enable(leaf)
     add_saml(leaf, "corp", "--user-attribute", "mail", "--user-field", "directory-uri")
     leaf.ctl("sso", "update", "--provider", "corp")
-    leaf.ctl("appuser", "add", "axl", "--role", "axl", "--password-stdin", stdin="axl-secret")
+    leaf.ctl("appuser", "add", "axl", "--role", "axl", "--password-stdin", stdin="a-rather-long-1")
     central.ctl("telephony", "add", "t1", "--address", leaf.address, "--axl-user", "axl",
-                "--axl-password-stdin", "--ca-certificate", leaf.pki / "ca.pem", stdin="axl-secret")
+                "--axl-password-stdin", "--ca-certificate", leaf.pki / "ca.pem", stdin="a-rather-long-1")
     for uri, other in zip(addresses.values(), reversed(addresses.values()), strict=True):
         login = Login(leaf)
         token = login.redeem(login.post(saml.answer(login, uri, attribute="mail")))

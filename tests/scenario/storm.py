@@ -219,7 +219,7 @@ def a_full_disk():
         expect(answer.get("type") == "error" and
                answer.find(f"{CLIENT}error/{STANZAS}resource-constraint") is not None,
                show(answer))
-        done = server.ctl("user", "add", "x", "--password-stdin", stdin="x\n", may_fail=True)
+        done = server.ctl("user", "add", "x", "--password-stdin", stdin="4 owls fly\n", may_fail=True)
         expect(done.returncode == 1 and "hint: " in done.stderr and "space" in done.stderr, done)
         done = server.ctl("cluster", "status", may_fail=True)
         expect(done.returncode == 4 and "space" in done.stderr, done)
@@ -228,7 +228,7 @@ def a_full_disk():
         bob.until(lambda e: e.findtext(CLIENT + "status") == "still here")
         ballast.unlink()
         wait_for("end of the trouble", lambda: server.ctl("user", "add", "y", "--password-stdin",
-                                                          stdin="y\n", may_fail=True)
+                                                          stdin="5 owls fly\n", may_fail=True)
                  .returncode == 0, 30)
         alice.message(BOB, "after", "after")
         bob.wait_message("after")

@@ -191,6 +191,7 @@ static void import_user_create(struct cli_import_user *u, struct strbuf *ret_ref
     Admin__ImportRow row = ADMIN__IMPORT_ROW__INIT, *rows = &row;
     row.user = u->address.data;
     row.password = u->password.data;
+    row.is_migrated = true;
     CLEANUP(cli_command_release)
     Admin__ImportUsersResponse *answer = cli_import_report_create(u->report, &rows, 1, false);
     if (answer && answer->n_refused > 0) {

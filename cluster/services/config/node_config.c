@@ -206,8 +206,6 @@ static const char *config_judge(void *arg, const char *key, const char *value)
         config->listeners.profiles.is_optional = false;
     if (span_has_prefix(span_text(key), SPAN("listeners.pws.")))
         config->listeners.pws.is_optional = false;
-    if (span_has_prefix(span_text(key), SPAN("listeners.sip.")))
-        config->listeners.sip.is_optional = false;
     if (strcmp(key, "listeners.sip.enabled") == 0)
         config->listeners.names_sip = true;
     if (span_has_prefix(span_text(key), SPAN("listeners.sips.")))
@@ -337,7 +335,7 @@ int node_config_parse_with(const char *file, struct span text, node_config_resol
     /* These listeners are optional unless node.yaml configures them, so that the node still
      * starts if their ports are in use. */
     config->listeners.services.is_optional = config->listeners.profiles.is_optional = true;
-    config->listeners.sip.is_optional = config->listeners.sips.is_optional = true;
+    config->listeners.sips.is_optional = true;
     config->listeners.pws.is_optional = config->listeners.sip_wss.is_optional = true;
 
     static const char *const required[] = {"name", "addresses", "tls.cert", "tls.key", NULL};
