@@ -9,7 +9,7 @@ import hashlib
 import hmac
 
 DOMAIN = "im.test"
-PASSWORD = "Zq7-measure-Xw41"
+PASSWORD = "load-owl-7"
 ITERATIONS = 10000
 SALT = b"bench-salt-16byt"
 

@@ -29,7 +29,7 @@ def server_of(preset):
 
 
 def add_users(server):
-    (server.folder / "load.csv").write_text("".join(f"u{i},bench\n" for i in range(USERS)))
+    (server.folder / "load.csv").write_text("".join(f"u{i},load-owl-7\n" for i in range(USERS)))
     server.ctl("user", "import", server.folder / "load.csv")
 
 

@@ -101,7 +101,7 @@ class Nodes(Cluster):
 
     def import_users(self, node, count, step=5000):
         """In pieces, each within presencectl's patience."""
-        rows = [f"{name},bench\n" for name in names(count)]
+        rows = [f"{name},load-owl-7\n" for name in names(count)]
         for begin in range(0, count, step):
             (node.folder / "users.csv").write_text("".join(rows[begin:begin + step]))
             node.ctl("user", "import", node.folder / "users.csv")

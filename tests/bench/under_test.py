@@ -154,7 +154,7 @@ limits:
     def provision(self):
         self.run(self.base, cores=CORES)
         self.must(self.base, "cluster", "init", "--domain", DOMAIN)
-        rows = "".join(f"{name},bench\n" for name in names(self.place.users))
+        rows = "".join(f"{name},load-owl-7\n" for name in names(self.place.users))
         (self.base / "users.csv").write_text(rows)
         self.must(self.base, "user", "import", self.base / "users.csv")
         for name, value in self.settings.items():

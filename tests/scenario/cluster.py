@@ -323,7 +323,7 @@ def away_and_back():
     away = made.followers()[-1]
     away.kill()
     other = made.living()[0]
-    rows = "".join(f"late{i},password{i}\n" for i in range(3000))
+    rows = "".join(f"late{i},{i} owls fly\n" for i in range(3000))
     (other.folder / "late.csv").write_text(rows)
     other.ctl("user", "import", other.folder / "late.csv")
     wait_for("the others to tell", lambda: "DOWN" in other.ctl("cluster", "status",

@@ -200,8 +200,12 @@ def a_user_is_selected_by_an_address_that_differs_from_the_user_id() -> None:
 @case
 def recommended_values_and_optional_steps() -> None:
     n1 = site()[0]
-    for name in ("deletion.grace_days", "sip.call_expires_max", "roster.auto_accept"):
-        n1.ctl("setting", "set", name, "--default", "--yes")
+    for name, value in (
+        ("deletion.grace_days", "0"),
+        ("sip.call_expires_max", "0s"),
+        ("roster.auto_accept", "false"),
+    ):
+        n1.ctl("setting", "set", name, value, "--yes")
     with browser().open(n1) as page:
         page.go("deployment")
         see_state(page, "recommended", "To do")

@@ -213,7 +213,7 @@ def scram_succeeds(node, name, password):
 @case
 def every_name_means_the_same_person():
     n1, _, _ = nodes()
-    address, password = "yuna.lim@names.test", "a secret"
+    address, password = "yuna.lim@names.test", "4 owls fly"
     names = ["Y O'Lim", address, "yuna@uri.test", "ylim@ad.test", "Y.Lim@mail.test"]
     says(run("domain", "add", "names.test"), OK)
     says(run("user", "add", names[0], "--address", address, "--directory-uri", names[2],
@@ -253,27 +253,21 @@ def the_password_policy_covers_every_way_to_set_one():
     n1, _, _ = nodes()
     says(run("user", "add", "paula", "--password-stdin", stdin=PASSWORD.format("paula")), OK)
     paula, table = signed_in(n1, "paula"), n1.folder / "weak.csv"
-    n1.ctl("setting", "set", "password.length_min", "8")
-    n1.ctl("setting", "set", "password.reject_name", "true")
-    try:
-        for password, rule in (("short", "at least 8 characters"), ("Paula-Peter", "user's name")):
-            for command in (("user", "add", "peter"), ("user", "add", "peter", "--title", "x"),
-                            ("user", "passwd", "paula"), ("user", "update", "paula"),
-                            ("appuser", "add", "peter")):
-                says(run(*command, "--password-stdin", stdin=password), REFUSED, rule)
-            table.write_text(f"user,password\npeter,{password}\n")
-            says(run("user", "import", table), REFUSED, rule)
-            table.write_text(f"USER ID,PASSWORD\npeter,{password}\n")
-            says(run("bulk", "insert", table), REFUSED, rule)
-            answer = paula.ask("<query xmlns='jabber:iq:register'><username>paula</username>"
-                               f"<password>{password}</password></query>", "set")
-            expect(rule in "".join(answer.itertext()), ElementTree.tostring(answer))
-        says(run("user", "show", "peter"), REFUSED, "no user")
-        paula.leave()
-        says(run("user", "passwd", "paula", "--password-stdin", stdin="long enough"), OK)
-    finally:
-        n1.ctl("setting", "set", "password.length_min", "--default")
-        n1.ctl("setting", "set", "password.reject_name", "--default")
+    for password, rule in (("short", "must have at least"), ("Paula-Peter-Owls", "user's name")):
+        for command in (("user", "add", "peter"), ("user", "add", "peter", "--title", "x"),
+                        ("user", "passwd", "paula"), ("user", "update", "paula"),
+                        ("appuser", "add", "peter")):
+            says(run(*command, "--password-stdin", stdin=password), REFUSED, rule)
+        table.write_text(f"user,password\npeter,{password}\n")
+        says(run("user", "import", table), REFUSED, rule)
+        table.write_text(f"USER ID,PASSWORD\npeter,{password}\n")
+        says(run("bulk", "insert", table), REFUSED, rule)
+        answer = paula.ask("<query xmlns='jabber:iq:register'><username>paula</username>"
+                           f"<password>{password}</password></query>", "set")
+        expect(rule in "".join(answer.itertext()), ElementTree.tostring(answer))
+    says(run("user", "show", "peter"), REFUSED, "no user")
+    paula.leave()
+    says(run("user", "passwd", "paula", "--password-stdin", stdin="long enough"), OK)
 
 
 @case

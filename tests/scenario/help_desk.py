@@ -348,10 +348,8 @@ def users_are_found_filtered_and_sorted():
 
 @case
 def administrators_have_stricter_rules():
-    expect("setting set password.admin_length_min 15" in n1().ctl("check", "passwords").stdout)
     n1().add_users("boss")
     n1().ctl("user", "role", "boss", "admin")
-    n1().ctl("setting", "set", "password.admin_length_min", "15")
     for command in (
         ("user", "passwd", "boss"),
         ("user", "update", "boss"),
@@ -360,7 +358,6 @@ def administrators_have_stricter_rules():
         refusal = n1().ctl(*command, "--password-stdin", stdin="fourteen-chars", may_fail=True)
         expect("at least 15" in refusal.stderr, command, refusal)
     n1().ctl("user", "passwd", "dave", "--password-stdin", stdin=PASSWORD.format("dave"))
-    n1().ctl("setting", "set", "password.admin_length_min", "--default")
     n1().ctl("user", "role", "dave", "admin")
     expect(not n1().ctl("user", "role", "dave", "none").stderr)
     expect("last user with the role admin" in n1().ctl("user", "role", "boss", "viewer").stderr)

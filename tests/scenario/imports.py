@@ -319,7 +319,7 @@ def bad_files_change_nothing():
     empty.mkdir()
     done = server().ctl("user", "import", empty, "--format", "xep0227", may_fail=True)
     expect(done.returncode == 1 and "no .xml files" in done.stderr, done)
-    for content, name in ((good, "a.xml"), ("never,pw\nnever2,pw\n", "a.csv")):
+    for content, name in ((good, "a.xml"), ("never,4 owls fly\nnever2,4 owls fly\n", "a.csv")):
         expect("dry run: 2 users created" in run(content, "--dry-run", name=name), name)
     expect(not exists("never"), "a user was created")
 
@@ -392,25 +392,25 @@ def memory_does_not_grow_with_the_file():
 
 @case
 def tables():
-    """Each file creates exactly these users, with the password Pw,1."""
+    """Each file creates exactly these users, with the password Owls,fly-1."""
     for content, names, status, words in (
-            ('Username,Password\nt1,"Pw,1"\n', ["t1"], 0, ""),
-            ('password,user\n"Pw,1",t2\n', ["t2"], 0, ""),
+            ('Username,Password\nt1,"Owls,fly-1"\n', ["t1"], 0, ""),
+            ('password,user\n"Owls,fly-1",t2\n', ["t2"], 0, ""),
             ('"SamAccountName","DisplayName"\n"t3","T"\n', [], 1, "PASSWORD"),
-            ('user, password\nt4, "Pw,1"\n', ["t4"], 0, ""),
-            ("user;password\nt5;Pw,1\n", ["t5"], 0, ""),
-            ("user\tpassword\r\n사용자\tPw,1\r\n".encode("utf-16"), ["사용자"], 0, ""),
-            ('user,password,\nt6,"Pw,1",\n,,\n', ["t6"], 0, ""),
-            ('FIRST NAME,USER ID,PASSWORD\nT,t7,"Pw,1"\n', ["t7"], 0, "columns: FIRST NAME"),
-            ("user;password\nCORP\\t8;Pw,1\no'x;Pw,1\n", ["t8"], 1, "XEP-0106"),
+            ('user, password\nt4, "Owls,fly-1"\n', ["t4"], 0, ""),
+            ("user;password\nt5;Owls,fly-1\n", ["t5"], 0, ""),
+            ("user\tpassword\r\n사용자\tOwls,fly-1\r\n".encode("utf-16"), ["사용자"], 0, ""),
+            ('user,password,\nt6,"Owls,fly-1",\n,,\n', ["t6"], 0, ""),
+            ('FIRST NAME,USER ID,PASSWORD\nT,t7,"Owls,fly-1"\n', ["t7"], 0, "columns: FIRST NAME"),
+            ("user;password\nCORP\\t8;Owls,fly-1\no'x;Owls,fly-1\n", ["t8"], 1, "XEP-0106"),
             ("user,password\n", [], 0, "has no users"),
             ("user,password\nrtl,שלום1\n", [], 1, "right-to-left")):
         said = run(content, name="users.csv", status=status)
         expect(words in said and (f"{len(names)} users created" in said or not names), said)
         for name in names:
-            expect(can_sign_in(server(), name, "Pw,1"), name)
-    said = run("t1,other\nt9,pw\n", "--merge", name="users.csv")
-    expect("1 users created, 1 users existed" in said and can_sign_in(server(), "t1", "Pw,1"), said)
+            expect(can_sign_in(server(), name, "Owls,fly-1"), name)
+    said = run("t1,other owls\nt9,4 owls fly\n", "--merge", name="users.csv")
+    expect("1 users created, 1 users existed" in said and can_sign_in(server(), "t1", "Owls,fly-1"), said)
 
 
 if __name__ == "__main__":

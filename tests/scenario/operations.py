@@ -241,7 +241,7 @@ def plant_secrets(made):
     for node in made.nodes:
         node.ctl("log", "set", "debug")
     n1.ctl("setting", "set", "calls.secret", "--password-stdin", stdin="planted-turn-secret")
-    n2.ctl("user", "add", "dora", "--password-stdin", stdin="planted-password")
+    n2.ctl("user", "add", "dora", "--password-stdin", stdin="planted-owl-7")
     n1.ctl(
         *("ldap", "add", "corp", "--server", f"ldaps://{n1.address}:1636"),
         *("--search-base", "dc=test", "--bind-dn", "cn=sync", "--bind-password-stdin"),

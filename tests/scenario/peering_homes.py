@@ -195,7 +195,8 @@ def a_client_that_guesses_names_learns_no_homes() -> None:
             lambda name: ("PLAIN", f"\0{name}\0any"),
             functools.partial(tokens.oauthbearer, "forged"),
         ):
-            expect(xmpp_answer(*attempt(GRACE)) == xmpp_answer(*attempt(f"nobody@{DOMAIN}")))
+            answer = xmpp_answer(*attempt(GRACE))
+            expect(answer == xmpp_answer(*attempt(f"nobody@{DOMAIN}")), answer)
         expect(soap_failure(GRACE, "any") == soap_failure("nobody", "any"))
         wire = Wire(hq, is_direct=True)
         wire.open(sender=GRACE)

@@ -476,7 +476,7 @@ def registrations_are_bounded_and_end_with_the_user():
     phone.node.ctl("push", "forget", phone.name)
     expect(not phone.devices() and enable(phone.wire, "ab", app="ios") == "iq result")
     phone.node.ctl("user", "remove", phone.name, "--yes")
-    phone.node.ctl("user", "add", phone.name, "--password-stdin", stdin="another password")
+    phone.node.ctl("user", "add", phone.name, "--password-stdin", stdin="quite another one")
     expect(not phone.devices())
 
 

@@ -59,7 +59,7 @@ def expect_messages(node, *senders):
 @contextlib.contextmanager
 def chatting(node, rate):
     """Steady load on a node."""
-    (node.folder / "load.csv").write_text("".join(f"u{i},bench\n" for i in range(LOAD_USERS)))
+    (node.folder / "load.csv").write_text("".join(f"u{i},load-owl-7\n" for i in range(LOAD_USERS)))
     node.ctl("user", "import", node.folder / "load.csv")
     command = [node.build / "xmpp_load", "chat", "--address", node.address, "--domain", DOMAIN,
                "--ca", node.pki / "ca.pem", "--users", LOAD_USERS, "--rate", rate, "--sm", "on",

@@ -108,7 +108,7 @@ def half_an_hour():
     cluster = Cluster(3, extra=NO_LIMITS)
     clusters.append(cluster)
     first = cluster.nodes[0]
-    (first.folder / "users.csv").write_text("".join(f"u{i},bench\n" for i in range(3 * part)))
+    (first.folder / "users.csv").write_text("".join(f"u{i},load-owl-7\n" for i in range(3 * part)))
     first.ctl("user", "import", first.folder / "users.csv")
     first.add_users(*TALKERS)
     cluster.wait_well()

@@ -123,7 +123,7 @@ def sign_in_storm():
         stopped(server)
         raise Skip("build xmpp_load")
     count = 400
-    (server.folder / "u.csv").write_text("".join(f"u{n},bench\n" for n in range(count)))
+    (server.folder / "u.csv").write_text("".join(f"u{n},load-owl-7\n" for n in range(count)))
     server.ctl("user", "import", server.folder / "u.csv")
     pair = signed_in(server, "alice"), signed_in(server, "bob")
     quiet = talked(*pair, 3)
@@ -367,7 +367,7 @@ def is_quiet(server):
 def an_import_that_nobody_waits_for():
     """Who breaks off presencectl stops the hashing; so does a stop of the node."""
     server = fresh()
-    (server.folder / "many.csv").write_text("".join(f"i{i},p{i}\n" for i in range(5000)))
+    (server.folder / "many.csv").write_text("".join(f"i{i},{i} owls fly\n" for i in range(5000)))
     command = [str(server.build / "presencectl"), "--socket", f"{server.folder}/run/admin.sock",
                "user", "import", str(server.folder / "many.csv")]
     for end in (signal.SIGINT, signal.SIGTERM):

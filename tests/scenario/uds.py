@@ -318,12 +318,11 @@ def users_change_their_own_data():
     expect(put("user/erin", "<user><pager/></user>") == 403)
     expect(put("user/away", "<user><pager/></user>", login_of("away")) == 403)
     expect(put("user/hanna/credentials", "<credentials><password/></credentials>") == 400)
-    expect(
-        put("user/hanna/credentials", "<credentials><password>new</password></credentials>") == 200
-    )
-    expect(
-        [status("user/hanna", auth=a) for a in (login_of("hanna"), ("hanna", "new"))] == [401, 200]
-    )
+    new = "4 owls fly"
+    body = f"<credentials><password>{new}</password></credentials>"
+    expect(put("user/hanna/credentials", body) == 200)
+    logins = login_of("hanna"), ("hanna", new)
+    expect([status("user/hanna", auth=a) for a in logins] == [401, 200])
 
 
 @case

@@ -375,7 +375,7 @@ def from_release_0_2_0():
         with UpgradeSite(cluster) as site:
             site.populate()
             # A push registration of this release outlives a new password.
-            n1.ctl("user", "passwd", "pia", "--password-stdin", stdin="another password")
+            n1.ctl("user", "passwd", "pia", "--password-stdin", stdin="quite another one")
             site.record_contents()
 
             def after_restart(node):

@@ -475,7 +475,7 @@ def no_message_is_sent_twice_or_lost_in_silence():
 
         page.evaluate(chat.SLEEP)
         chat.say(page, "never sent")
-        n1.ctl("user", "passwd", "sam", "--password-stdin", stdin="another password")
+        n1.ctl("user", "passwd", "sam", "--password-stdin", stdin="quite another one")
         page.evaluate(chat.WAKE)
         page.see("h1", "were not sent")
         kept = page.evaluate("[...document.querySelectorAll('textarea')].map((one) => one.value)")

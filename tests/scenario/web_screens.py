@@ -245,7 +245,7 @@ def screens_of_a_new_user_and_of_failures():
         page.see("#me", "Offline")
         page.press("#messages", "Discard")
         page.gone("article", "Is anybody there?")
-        site().node.ctl("user", "passwd", "newcomer", "--password-stdin", stdin="another password")
+        site().node.ctl("user", "passwd", "newcomer", "--password-stdin", stdin="quite another one")
         page.evaluate(chat.WAKE)
         look(page, "session-ended", "h1", "were not sent")
 

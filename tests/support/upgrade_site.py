@@ -301,7 +301,7 @@ class UpgradeSite(contextlib.ExitStack):
     def add_logins(self):
         n1 = self.n1
         self.fast = {user: fast_token(n1, user) for user in ("fay", "val")}
-        n1.ctl("user", "passwd", "val", "--password-stdin", stdin="another password")
+        n1.ctl("user", "passwd", "val", "--password-stdin", stdin="quite another one")
         self.grants = Grants(n1)  # by password, which single sign-on then forbids
         add_app_user(n1, "portal", "presence-api")
         app_key = epas.login(n1, *login_of("portal"))

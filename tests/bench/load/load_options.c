@@ -41,7 +41,7 @@ static const struct option_row rows[] = {
     TEXT("second-domain", second_domain, NULL, "that of the odd accounts, for federation"),
     NUMBER("first", first, "0", 0, 10000000, "number of the first account, u<first>"),
     NUMBER("users", users, "2", 1, 1000000, "accounts in use"),
-    TEXT("password", password, "bench", "of every account"),
+    TEXT("password", password, "load-owl-7", "of every account"),
     CHOICE("mechanism", is_plain, "SCRAM-SHA-256", "SASL, never -PLUS", "SCRAM-SHA-256",
            "PLAIN"),
     CHOICE("fast", has_fast, "off", "SASL2, Bind 2; reconnects use a FAST token", "off", "on"),
