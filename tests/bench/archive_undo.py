@@ -61,8 +61,9 @@ def costs(site, has_grace):
     site.restart_s()
     node.insist("cluster", "confirm-time", "--yes")
     node.ctl("setting", "set", "archive.days", 365, "--yes")
-    if has_grace:
-        node.ctl("setting", "set", "deletion.grace_days", 7)
+    if not has_grace:
+        node.ctl("setting", "set", "deletion.grace_days", 0, "--yes")
+        node.ctl("deleted", "erase", "--all", "--yes")  # ends the default period
     site.settle()
     for state in ("", " with most hidden"):
         if state and has_grace:
@@ -84,6 +85,7 @@ def restore_s(site):
     backup = [folder / "undo.backup", "--passphrase-file", folder / "passphrase"]
     seconds(node, "cluster", "backup", *backup)
     node.ctl("user", "remove", "u9", "--yes")
+    node.ctl("deleted", "erase", "--all", "--yes")
     site.settle()
     one = seconds(node, "backup", "restore", *backup, "--user", "u9")
     node.ctl("user", "enable", "u9")

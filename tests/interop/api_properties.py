@@ -31,7 +31,8 @@ from wire import signed_in
 
 NOBODY = free_address()  # nothing listens there
 # The values of required fields, by name. The others are "x".
-VALUES = {"address": NOBODY, "host": NOBODY, "destinations": [NOBODY], "filter": "(cn=a)",
+VALUES = {"password": "a rather long one",
+          "address": NOBODY, "host": NOBODY, "destinations": [NOBODY], "filter": "(cn=a)",
           "redirectUris": ["https://localhost/"], "searchBase": "dc=a", "user": "alice",
           "servers": [f"ldap://{NOBODY}"], "target": "/nonexistent", "content": "<config/>",
           "asOfUs": "1", "team": "staff", "passphrase": "a passphrase that is long enough"}
@@ -341,7 +342,7 @@ def a_stale_version_stops_every_write():
     stale = {"headers": {"If-Match": '"2"'}, "status": 409}
     token = http("POST", "/v1/apiTokens", {"holder": "x", "role": "viewer"})
     http("DELETE", f"/v1/apiTokens/{token['name']}", **stale)
-    http("POST", "/v1/users", {"user": "dave", "password": "x"})
+    http("POST", "/v1/users", {"user": "dave", "password": "4 owls fly"})
     http("DELETE", "/v1/users/dave", **stale)
     http("DELETE", "/v1/users/dave?version=" + http("GET", "/v1/endUsers/dave")["version"])
 

@@ -175,10 +175,10 @@ def every_cluster_has_the_values_of_setup():
     im1 = company["im1"]
     online("slixmpp", "judy").join(f"judys@conference.{DOMAIN}")
     expect(ctl_json(im1, "room", "show", "judys")["options"]["nonAnonymous"])
-    im1.ctl("setting", "set", "presence.temporary", "--default")
+    im1.ctl("setting", "set", "presence.temporary", "false")
     company.follow(manual.commands(INSTALL + "3.")[:1])  # a repeated setup must not apply it
-    changed = company.follow(manual.commands(INSTALL + "Recommended values"), "im1")
-    expect(changed == "presence.temporary changed from false to true\n", changed)
+    changed = company.follow(manual.commands("operate/upgrade.md#The defaults change"), "im1")
+    expect(changed.endswith("presence.temporary changed from false to true\n"), changed)
 
 
 @case

@@ -425,15 +425,15 @@ def every_domain_is_served_on_every_transport():
     domain = "second.test"
     expect(attempt_domain_error(domain) == "host-unknown")
     node().ctl("domain", "add", domain)
-    node().ctl("user", "add", f"zoe@{domain}", "--password-stdin", stdin="4 owls fly")
-    token = get_tokens(node(), f"zoe@{domain}", "4 owls fly")["access_token"]
+    node().ctl("user", "add", f"zoe@{domain}", "--password-stdin", stdin="owls fly 4")
+    token = get_tokens(node(), f"zoe@{domain}", "owls fly 4")["access_token"]
     for kind, exchange in itertools.product((Wire, WebWire, BoshWire),
-                                            (oauthbearer(token), ("PLAIN", "\0zoe\04 owls fly"))):
+                                            (oauthbearer(token), ("PLAIN", "\0zoe\0owls fly 4"))):
         wire = tokens.bound(node(), exchange, domain, kind)
         expect(wire.jid.startswith(f"zoe@{domain}/"), wire.jid)
         wire.leave()
     expect(attempt(node(), oauthbearer(token)) == "not-authorized", "in the default domain")
-    expect(attempt(node(), ("PLAIN", "\0zoe\04 owls fly")) == "not-authorized")
+    expect(attempt(node(), ("PLAIN", "\0zoe\0owls fly 4")) == "not-authorized")
 
 
 def attempt_domain_error(domain):

@@ -86,6 +86,14 @@ def xmpp_answer(mechanism: str, response: str) -> str:
     return answer
 
 
+def header_answer(sender: str) -> str:
+    wire = Wire(site.hq, is_direct=True)
+    wire.open(sender=sender)
+    answer = show(wire.next())
+    wire.cut()
+    return answer
+
+
 def soap_failure(name: str, secret: str) -> tuple[str | None, str]:
     content = f"<username>{name}</username><password>{secret}</password>"
     failure = epas.post(site.hq, epas.envelope("login", content)).find(epas.EPAS + "failure")
@@ -187,10 +195,8 @@ def a_client_that_guesses_names_learns_no_homes() -> None:
     try:
         for name in (LENA, GRACE):  # an office behind one address has no limit
             expect(eu.address in xmpp_answer("PLAIN", f"\0{name}\0any"))
-        guess = Wire(hq, is_direct=True)
-        guess.open(sender=f"nobody@{DOMAIN}")
-        guess.next()
-        guess.cut()
+        wait_for("the link", lambda: eu.address in header_answer(GRACE), LIMIT_S)
+        header_answer(f"nobody@{DOMAIN}")
         for attempt in (
             lambda name: ("PLAIN", f"\0{name}\0any"),
             functools.partial(tokens.oauthbearer, "forged"),
@@ -198,10 +204,7 @@ def a_client_that_guesses_names_learns_no_homes() -> None:
             answer = xmpp_answer(*attempt(GRACE))
             expect(answer == xmpp_answer(*attempt(f"nobody@{DOMAIN}")), answer)
         expect(soap_failure(GRACE, "any") == soap_failure("nobody", "any"))
-        wire = Wire(hq, is_direct=True)
-        wire.open(sender=GRACE)
-        expect("mechanisms" in show(wire.next()))
-        wire.cut()
+        expect("mechanisms" in header_answer(GRACE))
         with sip.Agent(hq, "nobody", password="") as phone:
             phone.register(status=401)
         with sip.Agent(hq, "g.hopper", password="", address=phone.address) as phone:

@@ -69,7 +69,7 @@ class Desk:
         ctl("setting", "set", "compliance.record_all", "true")
         ctl("setting", "set", "upload.keep_days", 1, "--yes")
         ctl("ldapfilter", "add", "typo", "--filter", "(objectClass=inetOrgPersn)")
-        ctl("setting", "set", "deletion.grace_days", "--default", "--yes")
+        ctl("setting", "set", "deletion.grace_days", 0, "--yes")
         self.save_configuration("old.yaml")
         ctl("ldap", "update", "corporate", "--sync-groups", "--enterprise-groups",
             "--group-search-base", f"ou=groups,{SUFFIX}")

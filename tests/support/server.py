@@ -249,6 +249,8 @@ tls:
         if self.settings:
             self.insist("config", "apply", "-f", "-", "--yes",
                         stdin=json.dumps({"settings": self.settings}))
+        if "deletion.grace_days" in self.settings:  # a lower period waits for the default one
+            self.insist("deleted", "erase", "--all", "--yes")
 
     def approves_subscriptions(self):
         """Whether the cluster approves a colleague's subscription request without asking."""
