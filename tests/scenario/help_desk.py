@@ -173,7 +173,9 @@ def ldap_causes_are_shown():
         expect(refusal.returncode == 1 and "LDAP directory corp" in refusal.stderr, refusal)
         slapd.delete(person_dn("finn"))
         ctl("ldap", "sync", "corp")
+        ctl("setting", "set", "auth.plain", "false")  # otherwise SCRAM is not offered
         begin_scram("erin")()
+        ctl("setting", "set", "auth.plain", "true")
         plain("finn")
     expect(plain("erin") == "temporary-auth-failure")
     expect(
@@ -185,6 +187,7 @@ def ldap_causes_are_shown():
     expect(
         failures("finn") == {("xmpp", "ldap-missing")} and shown("finn")["state"] == "ldap-missing"
     )
+    ctl("ldapauth", "update", "--enabled", "false")  # other cases need SCRAM
 
 
 @case
