@@ -62,7 +62,7 @@ static const struct cli_flag message_flags[] = {
     {"user", "USER", "Send it to a user.", NULL},
     {"team", "TEAM", "Send it to each user of a team.", NULL},
     {"room", "ROOM", "Send it to a room.", NULL},
-    {"id", "ID", "For an hour, no recipient gets a second message with this ID.", NULL},
+    {"id", "ID", "For an hour, no recipient gets this text twice with this ID.", NULL},
     {0},
 };
 

@@ -241,10 +241,20 @@ void apply_dedupe_remember_resent(struct apply *a, const Store__MessagePut *c)
     apply_put(a, KEYSPACE_ORIGIN_IDS, &row.base);
 }
 
+static struct span dedupe_server_identity(struct apply *a, const Store__MessagePut *c)
+{
+    return apply_has_level(a, LEVEL_SERVER_COPIES) ? dedupe_identity(a, c->origin_id, c->body)
+                                                   : span_text(c->origin_id);
+}
+
 bool apply_dedupe_server_has_sent(struct apply *a, const Store__MessagePut *c)
 {
-    return dedupe_is_id(c->origin_id) &&
-           dedupe_former(a, apply_default_domain(a), c->to, span_text(c->origin_id));
+    const struct span server = apply_default_domain(a);
+
+    if (!dedupe_is_id(c->origin_id))
+        return false;
+    return dedupe_former(a, server, c->to, dedupe_server_identity(a, c)) ||
+           dedupe_former_by_id(a, server, c);
 }
 
 void apply_dedupe_server_sent(struct apply *a, const Store__MessagePut *c)
@@ -253,7 +263,7 @@ void apply_dedupe_server_sent(struct apply *a, const Store__MessagePut *c)
 
     server.user = apply_text(a, apply_default_domain(a));
     if (dedupe_is_id(c->origin_id))
-        dedupe_put(a, &server, a->index, a->stamp_us, c->to, span_text(c->origin_id));
+        dedupe_put(a, &server, a->index, a->stamp_us, c->to, dedupe_server_identity(a, c));
 }
 
 /* Records the origin id of an archived message if the session sent it. */

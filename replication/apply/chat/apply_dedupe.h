@@ -51,8 +51,8 @@ void apply_dedupe_remember_spooled(struct apply *a, Store__SessionRow *session,
 /* Whether the requesting session resends such a message. */
 bool apply_dedupe_was_spooled(struct apply *a, const Store__MessagePut *c);
 
-/* For a message from the server itself: whether one with its recipient and origin id was stored
- * recently, whatever its content, and records that this one was. */
+/* For a message from the server itself: whether one with its recipient, origin id and content
+ * was stored recently, and records that this one was. */
 bool apply_dedupe_server_has_sent(struct apply *a, const Store__MessagePut *c);
 void apply_dedupe_server_sent(struct apply *a, const Store__MessagePut *c);
 

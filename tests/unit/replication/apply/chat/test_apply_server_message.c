@@ -2,7 +2,8 @@
 #include "replication/apply/chat/apply_server_message.h"
 #include "tests/support/roomcase.h"
 
-static Store__Result server_send(struct store *s, const char *to, const char *id)
+static Store__Result server_send_body(struct store *s, const char *to, const char *id,
+                                      const char *body)
 {
     Store__MessagePut put = STORE__MESSAGE_PUT__INIT;
     put.is_from_server = true;
@@ -11,8 +12,13 @@ static Store__Result server_send(struct store *s, const char *to, const char *id
     put.room = store_text(s, strstr(to, "@conference.") ? to : "");
     put.class_ = STORE__MESSAGE_CLASS__KEEP;
     put.origin_id = store_text(s, id);
-    put.body = store_bytes("<body>x</body>");
+    put.body = store_bytes(body);
     return store_apply(s, STORE_COMMAND(MESSAGE_PUT, message_put, &put));
+}
+
+static Store__Result server_send(struct store *s, const char *to, const char *id)
+{
+    return server_send_body(s, to, id, "<body>x</body>");
 }
 
 static void each_id_is_stored_once_for_each_recipient(void **state)
@@ -58,9 +64,34 @@ static void each_id_is_stored_once_for_each_recipient(void **state)
     store_close(&s);
 }
 
+static void a_new_text_under_a_used_id_is_stored(void **state)
+{
+    (void)state;
+    static const struct roomcase made[] = {ROOMCASE_MADE};
+    static const char *const recipients[] = {STORE_BOB, ROOMCASE_TEA};
+    static const struct {
+        const char *body;
+        Store__Result__Outcome outcome;
+    } rows[] = {
+        {"<body>firing</body>", STORE__RESULT__OUTCOME__DONE},
+        {"<body>resolved</body>", STORE__RESULT__OUTCOME__DONE},
+        {"<body>firing</body>", STORE__RESULT__OUTCOME__DUPLICATE},
+        {"<body>resolved</body>", STORE__RESULT__OUTCOME__DUPLICATE},
+    };
+    struct store s;
+    roomcase_begin(&s, made, COUNT_OF(made));
+    (void)store_upgrade(&s);
+    for (size_t k = 0; k < COUNT_OF(recipients); k++)
+        for (size_t i = 0; i < COUNT_OF(rows); i++)
+            assert_int_equal(server_send_body(&s, recipients[k], "1", rows[i].body).outcome,
+                             rows[i].outcome);
+    store_close(&s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_id_is_stored_once_for_each_recipient)};
+        cmocka_unit_test(each_id_is_stored_once_for_each_recipient),
+        cmocka_unit_test(a_new_text_under_a_used_id_is_stored)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
