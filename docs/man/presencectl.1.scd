@@ -429,8 +429,9 @@ and *update*.
 *peer sync* _PEER_ *--wait*
 	Compare all that is shared with a peer, and print what was corrected.
 
-*user move* _USER_ _PEER_ [--dry-run]
+*user move* _USER_ _PEER_ [--dry-run] [--force]
 	Move a user, with roster and archive, to a peer cluster. After --timeout the move continues.
+	A move that would lose data needs --force.
 	With --dry-run, only say what the peer lacks for the user.
 
 *peer moves*, *user cancel-move* _USER_ [--force|--forget]
@@ -487,6 +488,7 @@ and *update*.
 
 *backup run*|*verify*|*cancel* [_SCHEDULE_] [--no-wait]
 	Take a backup now, have the cluster read a whole one (*--backup* _NAME_), or stop either.
+	A backup that may lack uploaded files exits with 4.
 
 *calendar status* [_USER_], *calendar refresh* _USER_
 	Show how the calendar servers are polled, or read one user's calendar now.

@@ -87,6 +87,7 @@
     X(REFUSAL_TOKEN_EXPIRED, "token-expired")                                                  \
     X(REFUSAL_TOKEN_UNKNOWN, "token-unknown")                                                  \
     X(REFUSAL_TOKEN_USED, "token-used")                                                        \
+    X(REFUSAL_TOO_LARGE, "too-large")                                                          \
     X(REFUSAL_TOO_MANY_AFFILIATIONS, "too-many-affiliations")                                  \
     X(REFUSAL_TOO_MANY_GROUPS, "too-many-groups")                                              \
     X(REFUSAL_TOO_MANY_MEMBERS, "too-many-members")                                            \

@@ -241,7 +241,7 @@ def a_moved_account_is_enabled_where_it_was_listed_without_im():
 
 
 @case
-def a_move_names_the_pubsub_nodes_that_it_deletes():
+def a_move_deletes_pubsub_nodes_only_with_force():
     east, _, _ = clusters()
     name, alice_name = new_user(east, "mover"), new_user(east, "alice")
     mover, alice = signed_in(east, name), signed_in(east, alice_name)
@@ -256,7 +256,9 @@ def a_move_names_the_pubsub_nodes_that_it_deletes():
         query = f"<pubsub xmlns='http://jabber.org/protocol/pubsub{suffix}'>{request}</pubsub>"
         expect(condition(wire.ask(query, "set", f"pubsub.{DOMAIN}")) == "iq result", request)
     for options in (["--dry-run"], []):
-        warnings = east.ctl("user", "move", name, "west", *options).stderr
+        refused = east.ctl("user", "move", name, "west", *options, may_fail=True)
+        expect(refused.returncode == 1 and "no other owner: alone\n" in refused.stderr, refused)
+        warnings = east.ctl("user", "move", name, "west", "--force", *options).stderr
         expect("no other owner: alone\n" in warnings, warnings)
 
 

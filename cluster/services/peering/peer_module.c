@@ -18,7 +18,9 @@
 #include "cluster/services/peering/peer_user.h"
 #include "presenced/admin/v1/peering_admin.rpc.h"
 #include "replication/apply/refusal.h"
+#include "replication/raft/level.h"
 #include "replication/read/read_move.h"
+#include "replication/read/read_node.h"
 #include "replication/read/routing.h"
 
 enum { PEER_DUPLICATES_PAGE = 200, PEER_MOVES_PAGE = 200 };
@@ -38,7 +40,6 @@ static Store__PeerRow *peer_named(struct rpc_call *call, const char *name)
 }
 
 static void peer_propose(struct rpc_call *call, Store__PeerChange__Step step, uint64_t peer,
-                         const char *name,
                          void (*done)(struct rpc_call *, const Store__Result *))
 {
     Store__PeerChange change = STORE__PEER_CHANGE__INIT;
@@ -46,7 +47,6 @@ static void peer_propose(struct rpc_call *call, Store__PeerChange__Step step, ui
 
     change.step = step;
     change.peer_id = peer;
-    change.name = UNCONST(name);
     services_propose(call, &command, done);
 }
 
@@ -86,7 +86,7 @@ static void peer_handle_sync(struct rpc_call *call, const Admin__PeerRequest *re
     const Store__PeerRow *row = peer_named(call, request->name);
 
     if (row)
-        peer_propose(call, STORE__PEER_CHANGE__STEP__SYNC, row->id, "", peer_sync_begun);
+        peer_propose(call, STORE__PEER_CHANGE__STEP__SYNC, row->id, peer_sync_begun);
 }
 
 static void peer_removal_stepped(struct rpc_call *call, const Store__Result *result)
@@ -95,7 +95,7 @@ static void peer_removal_stepped(struct rpc_call *call, const Store__Result *res
 
     row->is_removing = true;
     if (result->has_more)
-        peer_propose(call, STORE__PEER_CHANGE__STEP__REMOVE, row->id, "", peer_removal_stepped);
+        peer_propose(call, STORE__PEER_CHANGE__STEP__REMOVE, row->id, peer_removal_stepped);
     else
         rpc_call_finish(call,
                         &peer_status_of(services_context_view(call), row, &call->arena)->base);
@@ -108,7 +108,7 @@ static void peer_handle_remove(struct rpc_call *call, const Admin__PeerRequest *
     if (!row)
         return;
     call->user = row;
-    peer_propose(call, STORE__PEER_CHANGE__STEP__REMOVE, row->id, "", peer_removal_stepped);
+    peer_propose(call, STORE__PEER_CHANGE__STEP__REMOVE, row->id, peer_removal_stepped);
 }
 
 static void peer_handle_mesh(struct rpc_call *call, const Admin__ListPeersRequest *request)
@@ -268,6 +268,8 @@ static const Store__PeerRow *peer_move_target(struct rpc_call *call,
                                 &name);
     const char *credentials = grant_credential_affected(services_context_view(call), user,
                                                         RPC_ROLE_UNSET, &call->arena);
+    const char *nodes = peer_move_pubsub_warning(
+        services_context_view(call), directory_account_domain(call), user, &call->arena);
     if (home.peer && !read_move_is_sent(services_context_view(call), span_text(user)))
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "run the command there",
                       "%s cannot be moved: this cluster is not the user's home, which is %s",
@@ -291,6 +293,10 @@ static const Store__PeerRow *peer_move_target(struct rpc_call *call,
                       user,
                       call->caller.role == RPC_ROLE_ADMIN ? credentials
                                                           : "the role admin can list them");
+    else if (nodes[0] && !request->force)
+        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,
+                      "let the user add another owner, or accept the loss with --force",
+                      "%s cannot be moved: %s", user, nodes);
     else
         return row;
     return NULL;
@@ -299,10 +305,17 @@ static const Store__PeerRow *peer_move_target(struct rpc_call *call,
 static void peer_handle_move(struct rpc_call *call, const Admin__MoveUserRequest *request)
 {
     const Store__PeerRow *row = peer_move_target(call, request);
+    Store__PeerChange change = STORE__PEER_CHANGE__INIT;
+    const Store__Command command = peer_info_command(&change);
 
-    if (row)
-        peer_propose(call, STORE__PEER_CHANGE__STEP__MOVE, row->id, call->user,
-                     peer_move_offered);
+    if (!row)
+        return;
+    change.step = STORE__PEER_CHANGE__STEP__MOVE;
+    change.peer_id = row->id;
+    change.name = call->user;
+    change.accepts_loss =
+        request->force && read_node_has_level(services_context_view(call), LEVEL_WHOLE_MOVES);
+    services_propose(call, &command, peer_move_offered);
 }
 
 static void peer_handle_preview(struct rpc_call *call, const Admin__MoveUserRequest *request)

@@ -16,6 +16,7 @@
 #include "replication/apply/user/apply_address.h"
 #include "replication/apply/user/apply_block.h"
 #include "replication/apply/user/apply_policy.h"
+#include "replication/apply/user/apply_pubsub.h"
 #include "replication/apply/user/apply_roster.h"
 #include "replication/apply/user/apply_users.h"
 #include "replication/raft/level.h"
@@ -47,6 +48,16 @@ static enum refusal move_refusal(struct apply *a, struct span user, uint64_t pee
     if (home && !home->walls_digest)
         return REFUSAL_WALLED;
     return apply_policy_holds(a, user) ? REFUSAL_HELD : REFUSAL_NONE;
+}
+
+/* Why the move would lose data. Large messages are noticed only while they are copied. */
+static enum refusal move_loss(struct apply *a, const char *user, const Store__PeerMoveRow *row)
+{
+    if (row->accepts_loss || !apply_has_level(a, LEVEL_WHOLE_MOVES))
+        return REFUSAL_NONE;
+    if (row->oversized > 0 || apply_move_send_has_large_item(a, span_text(user)))
+        return REFUSAL_TOO_LARGE;
+    return apply_pubsub_is_last_owner(a, user) ? REFUSAL_LAST_OWNER : REFUSAL_NONE;
 }
 
 /* Makes the peer the user's home, or undoes that. */
@@ -133,7 +144,8 @@ static void move_begin(struct apply *a, const char *user, Store__PeerMoveRow *ro
     row->account_id = apply_address_account(a, span_text(user));
 }
 
-static void move_offer(struct apply *a, const Store__PeerRow *peer, char *user)
+static void move_offer(struct apply *a, const Store__PeerRow *peer, char *user,
+                       bool accepts_loss)
 {
     const Store__PeerMoveRow *former = apply_move_row_get(a, span_text(user));
     const bool is_moving = former && read_move_is_pending(former) &&
@@ -142,6 +154,8 @@ static void move_offer(struct apply *a, const Store__PeerRow *peer, char *user)
         is_moving ? REFUSAL_MOVING : move_refusal(a, span_text(user), peer->id);
     Store__PeerMoveRow row = STORE__PEER_MOVE_ROW__INIT;
 
+    row.accepts_loss = accepts_loss;
+    refusal = refusal ? refusal : move_loss(a, user, &row);
     if (refusal) {
         apply_refuse(a, refusal);
         return;
@@ -195,7 +209,14 @@ static void move_copy(struct apply_move_send *m)
 
     if (refusal || !account) {
         move_give_up(a, m->user, m->row, refusal_text(refusal));
-    } else if (m->row->move_id && !apply_move_send_messages(m)) {
+        return;
+    }
+    const bool is_copied = !m->row->move_id || apply_move_send_messages(m);
+    if (is_copied || m->row->oversized > 0)
+        refusal = move_loss(a, m->user, m->row);
+    if (refusal) {
+        move_give_up(a, m->user, m->row, refusal_text(refusal));
+    } else if (!is_copied) {
         apply_move_row_put(a, user, m->row);
     } else if (has_level && m->row->logouts < MOVE_LOGOUTS_MAX &&
                apply_session_exists(a, user)) {
@@ -332,7 +353,7 @@ void apply_move_change(struct apply *a, const Store__PeerRow *peer, const Store_
                                                          : MOVE_STEP_SIZE_MAX};
 
     if (c->move_action == STORE__PEER_CHANGE__MOVE_ACTION__OFFER)
-        move_offer(a, peer, c->name);
+        move_offer(a, peer, c->name, c->accepts_loss);
     else if (c->move_action == STORE__PEER_CHANGE__MOVE_ACTION__CONTINUE)
         move_continue(&m, peer);
     else if (c->move_action == STORE__PEER_CHANGE__MOVE_ACTION__FORGET && m.row &&

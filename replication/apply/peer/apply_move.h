@@ -11,6 +11,8 @@
  *            row keeps what is needed to create the account again.
  *   LOST     The peer has withdrawn the user without a reason, as after a restore.
  *
+ * A move that would lose data ends before SENT, unless its offer accepts the loss.
+ *
  * Parts are numbered, so the peer notices when a restore of either side has left a gap. A peer
  * of an earlier release needs the account first, and gets all data in one entry. Below command
  * level 3, the entry that receives ACCEPT queues everything and deletes it here. */

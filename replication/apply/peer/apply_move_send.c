@@ -16,6 +16,7 @@
 #include "replication/apply/user/apply_purge.h"
 #include "replication/raft/level.h"
 #include "replication/read/read_archive.h"
+#include "replication/read/read_item.h"
 #include "replication/read/read_node.h"
 #include "replication/read/read_room.h"
 
@@ -352,6 +353,29 @@ Peering__MovePart *apply_move_send_account(struct apply_move_send *m,
 }
 
 /* ---- PEP items -------------------------------------------------------------------------- */
+
+static bool sending_is_large_node(struct apply *a, struct span user, struct span node)
+{
+    int rc = 0;
+
+    READ_EACH (read_item_list, it, a->view, user, node, &rc)
+        if (user.size + node.size + strlen(it.row->id) + it.row->payload.len >
+            APPLY_OUTBOX_ITEM_MAX)
+            return true;
+    (void)apply_checked(a, rc);
+    return false;
+}
+
+bool apply_move_send_has_large_item(struct apply *a, struct span user)
+{
+    int rc = 0;
+
+    READ_EACH (read_item_nodes, it, a->view, user, &rc)
+        if (sending_is_large_node(a, user, it.node))
+            return true;
+    (void)apply_checked(a, rc);
+    return false;
+}
 
 /* The rows of nodes sort before those of their items. */
 static void sending_item(struct apply_move_send *m, const struct apply_found *found)

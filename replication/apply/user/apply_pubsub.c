@@ -356,6 +356,21 @@ void apply_pubsub_forget(struct apply *a, struct span user)
     }
 }
 
+bool apply_pubsub_is_last_owner(struct apply *a, const char *user)
+{
+    keyspace_text(&a->key, a->group, span_text(user));
+    strbuf_add_byte(&a->key, KEYSPACE_MENTION_PUBSUB);
+    const struct apply_list rows = apply_list_prefix(a, KEYSPACE_MENTIONS, SIZE_MAX);
+
+    for (size_t i = 0; i < rows.count; i++) {
+        const struct span name = span_from(keyspace_text_at(rows.rows[i].key, 1), 1);
+        const struct pubsub_node node = pubsub_node_find(a, apply_text(a, name));
+        if (node.row && !pubsub_lookup_other_owner(a, node.row, user))
+            return true;
+    }
+    return false;
+}
+
 /* All subscriptions of the user become one of the new bare JID. */
 static void pubsub_rename_in(struct apply *a, const struct pubsub_node *node, char *from,
                              char *to)

@@ -26,6 +26,9 @@ void apply_pubsub_change(struct apply *a, const Store__ItemsChange *c);
 /* Removes a deleted user from all nodes. A node without another owner is deleted. */
 void apply_pubsub_forget(struct apply *a, struct span user);
 
+/* Whether that would delete a node. */
+bool apply_pubsub_is_last_owner(struct apply *a, const char *user);
+
 /* Gives a user's nodes, affiliations and subscriptions to the new address. */
 void apply_pubsub_rename(struct apply *a, struct span from, struct span to);
 

@@ -228,20 +228,94 @@ static void an_erasure_ends_the_copy(void **state)
     assert_only_at(&east, 0);
 }
 
-static void a_message_that_is_too_large_is_counted(void **state)
+static ProtobufCBinaryData large_payload(void)
 {
     enum { SIZE = 950 << 10 };
+    return (ProtobufCBinaryData){SIZE, arena_zeroed(&east.s.arena, SIZE)};
+}
+
+static void add_large_message(void)
+{
     Store__MessagePut put = STORE__MESSAGE_PUT__INIT;
-    (void)state;
 
     put.from = store_text(&east.s, STORE_ALICE);
     put.to = store_text(&east.s, STORE_BOB);
     put.class_ = STORE__MESSAGE_CLASS__KEEP;
-    put.body = (ProtobufCBinaryData){SIZE, arena_zeroed(&east.s.arena, SIZE)};
+    put.body = large_payload();
     (void)store_apply(&east.s, STORE_COMMAND(MESSAGE_PUT, message_put, &put));
-    run_until(STATE(DONE), 0);
-    assert_int_equal(row_of(&east, STORE_BOB)->oversized, 1);
-    assert_only_at(&west, ARCHIVED);
+}
+
+static void change_items(Store__ItemStep step, Store__PubsubChange *pubsub)
+{
+    Store__ItemOptions options = STORE__ITEM_OPTIONS__INIT;
+    Store__ItemsChange change = STORE__ITEMS_CHANGE__INIT;
+    Store__ItemStep *steps[] = {&step};
+
+    step.node = store_text(&east.s, "news");
+    step.options = &options;
+    change.user = store_text(&east.s, STORE_BOB);
+    change.pubsub = pubsub;
+    change.steps = steps;
+    change.n_steps = change.nodes_max = change.items_max = 1;
+    change.size_max = 1 << 20;
+    assert_int_equal(
+        store_apply(&east.s, STORE_COMMAND(ITEMS_CHANGE, items_change, &change)).outcome, DONE);
+}
+
+static void add_large_item(void)
+{
+    Store__ItemStep step = STORE__ITEM_STEP__INIT;
+
+    step.item = store_text(&east.s, "1");
+    step.payload = large_payload();
+    change_items(step, NULL);
+}
+
+static void add_pubsub_node(void)
+{
+    Store__ItemStep step = STORE__ITEM_STEP__INIT;
+    Store__PubsubChange pubsub = STORE__PUBSUB_CHANGE__INIT;
+
+    step.kind = STORE__ITEM_STEP__KIND__CREATE;
+    pubsub.node = store_text(&east.s, "news");
+    pubsub.nodes_max = 1;
+    change_items(step, &pubsub);
+}
+
+static void a_move_loses_data_only_on_request(void **state)
+{
+    static const struct {
+        void (*add)(void);
+        const char *reason;
+        bool is_offered; /* the next offer is not refused at once */
+        uint32_t messages, oversized;
+    } rows[] = {
+        {add_large_message, "too-large", true, ARCHIVED + 1, 1},
+        {add_large_item, "too-large", false, ARCHIVED, 1},
+        {add_pubsub_node, "last-owner", false, ARCHIVED, 0},
+    };
+
+    for (size_t i = 0; i < COUNT_OF(rows); i++) {
+        Store__PeerChange forced = STORE_PEER_STEP(MOVE, PEER);
+        (void)set_up(state);
+        run_until(STATE(COPYING), ARCHIVED / 2);
+        rows[i].add();
+        run_to_end();
+        assert_string_equal(row_of(&east, STORE_BOB)->reason, rows[i].reason);
+        assert_only_at(&east, rows[i].messages);
+
+        assert_string_equal(act(&east, STORE_BOB, ACTION(OFFER)).reason,
+                            rows[i].is_offered ? "" : rows[i].reason);
+        run_to_end();
+        assert_only_at(&east, rows[i].messages);
+
+        forced.name = store_text(&east.s, STORE_BOB);
+        forced.accepts_loss = true;
+        assert_int_equal(store_peer_apply(&east.s, forced).outcome, DONE);
+        run_to_end();
+        assert_int_equal(row_of(&east, STORE_BOB)->oversized, rows[i].oversized);
+        assert_only_at(&west, ARCHIVED);
+    }
 }
 
 static void lose_bob(void)
@@ -509,7 +583,7 @@ int main(void)
         TEST(removing_the_restored_copy_keeps_the_contacts),
         TEST(either_side_can_cancel_the_copy),
         TEST(an_erasure_ends_the_copy),
-        TEST(a_message_that_is_too_large_is_counted),
+        TEST(a_move_loses_data_only_on_request),
         TEST(a_lost_user_returns_with_the_same_id_and_blocks),
         TEST(a_namesake_does_not_hide_a_lost_user),
         TEST(a_user_who_left_the_peer_on_purpose_is_not_lost),
