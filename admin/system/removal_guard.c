@@ -49,6 +49,8 @@ static void guard_copy_files(struct rpc_call *call)
     struct removal_guard *g = call->user;
     struct upload_census *c = &g->census;
     uint64_t copying_ms = 0;
+    for (size_t i = 0; i < c->node_count; i++)
+        c->nodes[i].listing = i == g->node ? FILE_STORE_LIST_ALL : FILE_STORE_LIST_UNDAMAGED;
     for (unsigned folder = 0; folder < FILE_STORE_FOLDERS; folder++) {
         upload_census_list(c, folder);
         for (size_t i = 0, count = 0; i < c->count; i += count) {

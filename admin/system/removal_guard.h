@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Keeps a running node in the cluster while it has the only copy of an uploaded file or of a
  * spooled message. The files are copied to another node, for some seconds in each call.
+ * A copy that another node knows to be damaged does not count.
  * Nothing can be known of a node that is down, so it passes.
  *
  * Threads: the admin loop. */

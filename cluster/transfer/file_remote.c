@@ -82,11 +82,12 @@ static int file_remote_wait(struct remote_call *c)
 }
 
 int file_remote_list(struct file_service *service, uint64_t node, unsigned folder,
-                     struct strbuf *ret_entries)
+                     enum file_store_listing listing, struct strbuf *ret_entries)
 {
     CLEANUP(arena_done) struct arena arena = {0};
     Link__FileFolder request = LINK__FILE_FOLDER__INIT;
     request.folder = folder;
+    request.omits_damaged = listing == FILE_STORE_LIST_UNDAMAGED;
     struct remote_call c = {.service = service,
                             .node = node,
                             .path = FILE_SERVICE_LIST,

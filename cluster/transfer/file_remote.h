@@ -12,9 +12,9 @@
 
 struct file_service;
 
-/* file_store_list() of that node. */
+/* file_store_list() of that node. One of release 0.6.0 always lists all. */
 int file_remote_list(struct file_service *service, uint64_t node, unsigned folder,
-                     struct strbuf *ret_entries);
+                     enum file_store_listing listing, struct strbuf *ret_entries);
 
 /* Appends the next chunk of a file, which is not empty. id: NUL-terminated. */
 int file_remote_read(struct file_service *service, uint64_t node, const char *id,

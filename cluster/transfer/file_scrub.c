@@ -62,7 +62,7 @@ static void file_scrub_measure(struct file_scrub *s)
 {
     for (unsigned folder = 0; folder < FILE_STORE_FOLDERS; folder++) {
         CLEANUP(strbuf_done) struct strbuf entries = {0};
-        (void)file_store_list(s->data_dir, folder, &entries);
+        (void)file_store_list(s->data_dir, folder, FILE_STORE_LIST_ALL, &entries);
         for (size_t at = 0; at < entries.size; at += FILE_STORE_ENTRY_SIZE)
             s->size += file_scrub_entry_size(entries.data + at);
         if (folder < s->folder)
@@ -106,7 +106,7 @@ static bool file_scrub_find(struct file_scrub *s)
         strbuf_clear(&s->entries);
         s->entry_at = 0;
         if (s->is_running)
-            (void)file_store_list(s->data_dir, s->folder++, &s->entries);
+            (void)file_store_list(s->data_dir, s->folder++, FILE_STORE_LIST_ALL, &s->entries);
     }
     return s->is_running;
 }

@@ -311,6 +311,7 @@ struct file_job {
     char id[FILE_STORE_ID_SIZE + 1];
     uint64_t offset;
     unsigned folder;
+    enum file_store_listing listing;
     struct file_store_label label, wanted;
     struct strbuf piece;
     bool is_pulled; /* fetch at most once */
@@ -385,7 +386,8 @@ void file_service_read(struct rpc_call *call, const ProtobufCMessage *request)
 static void file_job_list(uv_work_t *work)
 {
     struct file_job *job = CONTAINER_OF(work, struct file_job, work);
-    job->rc = file_store_list(job->service->pulls.data_dir, job->folder, &job->piece);
+    job->rc =
+        file_store_list(job->service->pulls.data_dir, job->folder, job->listing, &job->piece);
 }
 
 static void file_job_listed(uv_work_t *work, int status)
@@ -406,7 +408,9 @@ void file_service_list(struct rpc_call *call, const ProtobufCMessage *request)
 {
     (void)request;
     struct file_job *job = file_job_new(call, "");
-    job->folder = RPC_CALL_REQUEST(call, Link__FileFolder)->folder;
+    const Link__FileFolder *asked = RPC_CALL_REQUEST(call, Link__FileFolder);
+    job->folder = asked->folder;
+    job->listing = asked->omits_damaged ? FILE_STORE_LIST_UNDAMAGED : FILE_STORE_LIST_ALL;
     (void)uv_queue_work(loop_uv(job->service->pulls.loop), &job->work, file_job_list,
                         file_job_listed);
 }

@@ -480,15 +480,17 @@ static int file_store_list_in(const char *path, const char *prefix, struct strbu
     return rc;
 }
 
-int file_store_list(const char *data_dir, unsigned folder, struct strbuf *ret_entries)
+int file_store_list(const char *data_dir, unsigned folder, enum file_store_listing listing,
+                    struct strbuf *ret_entries)
 {
     char path[FILE_STORE_PATH_SIZE], prefix[16];
     (void)snprintf(prefix, sizeof(prefix), "%02x", folder);
     if (snprintf(path, sizeof(path), "%s/uploads/%s", data_dir, prefix) >= (int)sizeof(path))
         return -ENAMETOOLONG;
     int rc = file_store_list_in(path, prefix, ret_entries);
-    if (rc == 0)
-        rc = file_mark_path(data_dir, FILE_MARK_DAMAGED, SPAN(""), path);
+    if (rc < 0 || listing == FILE_STORE_LIST_UNDAMAGED)
+        return rc;
+    rc = file_mark_path(data_dir, FILE_MARK_DAMAGED, SPAN(""), path);
     return rc < 0 ? rc : file_store_list_in(path, prefix, ret_entries);
 }
 

@@ -30,6 +30,11 @@ enum {
     FILE_STORE_ENTRY_SIZE = FILE_STORE_ID_SIZE + 8, /* see file_store_list() */
 };
 
+enum file_store_listing {
+    FILE_STORE_LIST_ALL,
+    FILE_STORE_LIST_UNDAMAGED, /* without the files that are set aside */
+};
+
 struct file_store_label {
     uint64_t size;                   /* bytes of the file */
     uint64_t created_us;             /* wall clock of the receiving node */
@@ -98,9 +103,9 @@ void file_store_set_aside(const char *data_dir, struct span id, int fd);
 bool file_store_reinstate(const char *data_dir, struct span id);
 
 /* Appends an entry for each file whose id begins with the byte `folder`, in no order: its id,
- * then its size without the label (8 bytes, big endian). Damaged files are included. Returns 0
- * or -errno. */
-int file_store_list(const char *data_dir, unsigned folder, struct strbuf *ret_entries);
+ * then its size without the label (8 bytes, big endian). Returns 0 or -errno. */
+int file_store_list(const char *data_dir, unsigned folder, enum file_store_listing listing,
+                    struct strbuf *ret_entries);
 
 void file_store_remove(const char *data_dir, struct span id);
 /* The same, and also removes a draft, which nobody may be writing. */

@@ -223,6 +223,28 @@ def a_node_is_removed_only_after_its_files_are_copied():
 
 
 @case
+def a_damaged_copy_lets_no_node_go():
+    with contextlib.closing(Cluster(3, disk_mib=ROOMY_MIB)) as made:
+        first, second, third = made.nodes
+        first.add_users("alice")
+        made.wait_well(LIMIT_S)
+        resize_disk(first, FULL_MIB)
+        url, data = put(third, 600_000)
+        wait_for("the second copy", lambda: is_intact(second, url, data), LIMIT_S)
+        resize_disk(second, FULL_MIB)
+        flip_bit(stored(second, url))
+        second.ctl("diag", "scrub", second.name)
+        wait_for("the scrub", stored(second, url, "damaged").exists, LIMIT_S)
+        for asked in (first, second):
+            refused = asked.ctl("node", "remove", third.name, "--yes", may_fail=True)
+            says(refused, REFUSED, "the only copy of 1 uploaded files")
+        resize_disk(second, ROOMY_MIB)
+        first.ctl("node", "remove", third.name, "--yes")
+        expect(is_intact(second, url, data), "the file was not copied")
+        third.process.expect_end(3, LIMIT_S)
+
+
+@case
 def files_of_release_0_3_0_get_a_checksum():
     with contextlib.closing(Cluster(0)) as made:
         old, new = made.fresh(), made.fresh()

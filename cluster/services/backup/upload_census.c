@@ -13,6 +13,7 @@
 #include "cluster/transfer/file_label.h"
 #include "cluster/transfer/file_remote.h"
 #include "replication/read/read_node.h"
+#include "replication/read/read_upload.h"
 #include "replication/replica.h"
 
 /* links is NULL just after the start. */
@@ -82,9 +83,11 @@ void upload_census_list(struct upload_census *c, unsigned folder)
         CLEANUP(strbuf_done) struct strbuf entries = {0};
         if (c->nodes[i].is_missing)
             continue;
-        const int rc = i == 0 ? file_store_list(c->services->node->data_dir, folder, &entries)
-                              : file_remote_list(cluster_files(c->services->cluster),
-                                                 c->nodes[i].id, folder, &entries);
+        const int rc =
+            i == 0 ? file_store_list(c->services->node->data_dir, folder, c->nodes[i].listing,
+                                     &entries)
+                   : file_remote_list(cluster_files(c->services->cluster), c->nodes[i].id,
+                                      folder, c->nodes[i].listing, &entries);
         c->nodes[i].is_missing = rc < 0;
         census_add(c, i, &entries);
     }
@@ -127,6 +130,14 @@ int upload_census_read_stored(const struct upload_census *c, size_t node, const 
     file_label_write(ret_label, ret_bytes);
     strbuf_add(ret_bytes, strbuf_span(&content));
     return 0;
+}
+
+bool upload_census_has_slots(const struct upload_census *c)
+{
+    int rc = 0;
+    READ_EACH (read_upload_rows, it, replica_view(c->services->replica), false, &rc)
+        return true;
+    return rc < 0;
 }
 
 size_t upload_census_find(const struct upload_census *c, const char *name)

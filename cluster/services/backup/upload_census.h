@@ -13,8 +13,9 @@ struct upload_census_node {
     uint64_t id;
     char name[CLUSTER_NAME_SIZE];
     char site[CLUSTER_SITE_SIZE];
-    bool is_missing; /* it is unreachable, or could not list the folder */
-    bool is_down;    /* the cluster has failed it over */
+    bool is_missing;                 /* it is unreachable, or could not list the folder */
+    bool is_down;                    /* the cluster has failed it over */
+    enum file_store_listing listing; /* all, unless the caller changes it */
 };
 
 struct upload_census_copy {
@@ -48,6 +49,9 @@ int upload_census_read(const struct upload_census *c, size_t node, const char *i
 int upload_census_read_stored(const struct upload_census *c, size_t node, const char *id,
                               uint64_t offset, struct file_store_label *ret_label,
                               struct strbuf *ret_bytes);
+
+/* Whether the cluster may have files that only a missing node could list. */
+bool upload_census_has_slots(const struct upload_census *c);
 
 /* The position of the node with this name, or node_count. */
 size_t upload_census_find(const struct upload_census *c, const char *name);

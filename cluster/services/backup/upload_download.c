@@ -7,8 +7,6 @@
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/core/services_task.h"
 #include "presenced/admin/v1/backup.rpc.h"
-#include "replication/read/read_upload.h"
-#include "replication/replica.h"
 
 /* One call; in its arena. */
 struct upload_download {
@@ -37,14 +35,6 @@ static void download_take_census(struct rpc_call *call)
 }
 
 /* A store that cannot be read may have slots. */
-static bool download_has_slots(const struct statedb_view *view)
-{
-    int rc = 0;
-    READ_EACH (read_upload_rows, it, view, false, &rc)
-        return true;
-    return rc < 0;
-}
-
 static void download_answer_list(struct rpc_call *call)
 {
     /* A copy, because the call's arena ends with the answer. */
@@ -55,7 +45,7 @@ static void download_answer_list(struct rpc_call *call)
     Admin__BackupUploadList answer = ADMIN__BACKUP_UPLOAD_LIST__INIT;
     char *silent_nodes[COUNT_OF(c->nodes)];
 
-    answer.has_slots = download_has_slots(replica_view(c->services->replica));
+    answer.has_slots = upload_census_has_slots(c);
     answer.silent_nodes = silent_nodes;
     for (size_t i = 0; i < c->node_count; i++)
         if (c->nodes[i].is_missing)

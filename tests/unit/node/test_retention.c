@@ -296,7 +296,8 @@ static void share_file(char digit, const char *to)
 static bool has_file(unsigned digit)
 {
     struct strbuf entries = {0};
-    assert_int_equal(file_store_list(world.dir.path, digit * 0x11, &entries), 0);
+    assert_int_equal(
+        file_store_list(world.dir.path, digit * 0x11, FILE_STORE_LIST_ALL, &entries), 0);
     const bool has = entries.size > 0;
     strbuf_done(&entries);
     return has;

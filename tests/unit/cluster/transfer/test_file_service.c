@@ -111,11 +111,11 @@ static void call_remote(void *arg)
 {
     struct remote_calls *c = arg;
     struct file_store_label label;
-    c->rcs[0] = file_remote_list(c->service, c->node, 0xab, &c->before);
+    c->rcs[0] = file_remote_list(c->service, c->node, 0xab, FILE_STORE_LIST_ALL, &c->before);
     c->rcs[1] = file_remote_read(c->service, c->node, ID, 0, &label, &c->bytes);
     while ((c->rcs[2] = file_remote_copy(c->service, c->node, ID, &c->label)) == ERR_NOT_FOUND)
         uv_sleep(10); /* its own link to us may not be up yet */
-    c->rcs[3] = file_remote_list(c->service, c->node, 0xab, &c->after);
+    c->rcs[3] = file_remote_list(c->service, c->node, 0xab, FILE_STORE_LIST_ALL, &c->after);
     while (c->rcs[4] == 0 && c->bytes.size < FILE_SIZE)
         c->rcs[4] = file_remote_read(c->service, c->node, ID, c->bytes.size, &label, &c->bytes);
     c->is_done = true;
