@@ -383,6 +383,7 @@ def each_due_backup_runs_once_whoever_leads():
         wait_for("backups", lambda: len(listed(other)) >= count, 60)
         return listed(other)
 
+    add_uploads(2000)
     with schedule("often", "--interval-seconds", 2, "--keep-count", 100, "--takeover-seconds", 6,
                   "--preferred-node", runner.name):
         take(leader)
@@ -395,6 +396,7 @@ def each_due_backup_runs_once_whoever_leads():
         expect(int(backups[-1].get("uploads", 0)) == len(files), "each file is on two nodes")
         leader.start()
         made.wait_well()
+        wait_for("a complete backup", lambda: not listed(other)[-1].get("warning"), 60)
         runner.kill()
         wait_for("another node", lambda: listed(other)[-1]["node"] != runner.name, 60)
         backups = listed(other)[1:]  # the first was requested

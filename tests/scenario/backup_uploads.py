@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""A backup file has the uploads of all nodes, or says that it does not."""
+"""A backup has the uploads of all nodes, or says that it does not."""
 
 import contextlib
 import json
@@ -111,6 +111,34 @@ def a_backup_that_lacks_files_is_no_success():
         says(restore(fresh, source), 0, "1 uploaded files", *words)
         expect_downloads(fresh, files)
         expect(not stored(fresh, lost).exists(), "a part of the file is stored")
+
+
+@case
+def a_scheduled_backup_that_lacks_files_is_no_success():
+    def status():
+        return json.loads(first.ctl("backup", "status", "-o", "json").stdout)["schedules"][0]
+
+    with contextlib.closing(Cluster(3)) as made, blank() as fresh:
+        first, _, last = made.nodes
+        first.add_users("alice")
+        made.wait_well()
+        source = file_of(first, "target")
+        source[0].mkdir()
+        first.ctl("backupschedule", "add", "nightly", "--target", *source, "--preferred-node", first.name)
+        last.kill()
+        first.insist("backup", "run")  # the cluster has had no upload yet
+        before = status()
+        files = share(first, "alice", 1000)
+        words = ("may lack", f"no answer from {last.name}")
+        says(first.ctl("backup", "run", may_fail=True), DEGRADED, *words)
+        says(first.ctl("cluster", "verify", *source, may_fail=True), DEGRADED, *words)
+        after = status()
+        expect(after["lastSuccessUs"] == before["lastSuccessUs"], "it is counted", after)
+        expect(after["nextUs"] == before["nextUs"], "a retry would push out older backups", after)
+        found = json.loads(first.ctl("check", "backup", "-o", "json", may_fail=True).stdout)
+        expect({one["state"] for one in found["findings"] if one["id"] == "backup.run"} == {"FAIL"}, found)
+        says(restore(fresh, source), 0, *words)
+        expect_downloads(fresh, files)
 
 
 @case

@@ -285,8 +285,7 @@ static int backup_verify_target(struct cli_command *command)
     if (exit_code != CLI_EXIT_OK)
         return exit_code;
     cli_target_print(target);
-    cli_backup_print_summary(command, "verified", cli_target_about(target));
-    return CLI_EXIT_OK;
+    return backup_report(command, "verified", cli_target_about(target));
 }
 
 static const struct cli_flag cli_backup_verify_flags[] = {

@@ -112,6 +112,7 @@ static int restore_target(struct cli_command *command)
     if (exit_code != CLI_EXIT_OK)
         return exit_code;
     cli_target_print(target);
+    cli_backup_warn_of_gap(backup);
     return cli_restored_report(command, backup);
 }
 

@@ -153,7 +153,7 @@ static int schedule_finish(const struct cli_command *command, const Admin__Backu
     if (run->error[0]) {
         cli_output_error(run->hint[0] ? run->hint : NULL, "the %s failed%s%s: %s", what,
                          run->node[0] ? " on " : "", run->node, run->error);
-        return CLI_EXIT_REFUSED;
+        return run->is_incomplete ? CLI_EXIT_DEGRADED : CLI_EXIT_REFUSED;
     }
     if (run->warning[0])
         cli_output_error(NULL, "warning: %s", run->warning);

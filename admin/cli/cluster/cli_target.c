@@ -337,10 +337,9 @@ int cli_target_open(struct cli_command *command, struct cli_target **ret_target)
     t->about.format = s->format;
     t->about.has_uploads = true;
     t->about.uploads = s->uploads;
+    t->about.upload_gap = s->warning;
     if (s->damage[0])
         cli_output_error(NULL, "backup %s is marked as damaged: %s", s->name, s->damage);
-    if (s->warning[0])
-        cli_output_error(NULL, "backup %s has a warning: %s", s->name, s->warning);
     return CLI_EXIT_OK;
 }
 

@@ -61,7 +61,7 @@ static int attempt_commit(struct backup_work *w, uint64_t began_ms)
     s->total_size += w->repository.sent_size - before;
     s->sent_size = w->repository.sent_size;
     s->duration_ms = monoclock_ms() - began_ms;
-    s->warning = arena_text(&w->arena, strbuf_span(&w->warning));
+    s->warning = arena_text(&w->arena, strbuf_span(&w->gap));
     return repository_catalog_add(&w->repository, s);
 }
 
@@ -113,7 +113,7 @@ static int attempt_backup(struct backup_work *w)
     if (rc == 0) {
         w->summary.taken_us = taken->taken_us;
         w->repository.sent_size = taken->sent_size;
-        strbuf_add_text(&w->warning, taken->warning);
+        strbuf_add_text(&w->gap, taken->warning);
     } else if (rc == ERR_NOT_FOUND) {
         rc = attempt_send(w);
     }

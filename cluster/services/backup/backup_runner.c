@@ -76,6 +76,7 @@ static void runner_free_work(struct backup_work *w)
         return;
     repository_catalog_done(&w->catalog);
     strbuf_done(&w->warning);
+    strbuf_done(&w->gap);
     arena_wipe(&w->arena);
     explicit_bzero(w->repository.key, sizeof(w->repository.key));
     free(w);
@@ -178,6 +179,15 @@ static void runner_end(struct runner_slot *slot, const struct runner_view *v)
     if (w->rc < 0) {
         run->error = runner_text(v, run->is_cancelled ? "it was cancelled" : w->target.error);
         run->hint = runner_text(v, run->is_cancelled ? "" : w->target.hint);
+    } else if (w->gap.size > 0) {
+        CLEANUP(strbuf_done) struct strbuf error = {0};
+        strbuf_printf(&error, "it is stored, but may lack uploaded files: %s", w->gap.data);
+        run->is_incomplete = true;
+        run->error = runner_text(v, error.data);
+        run->hint = runner_text(
+            v, "presencectl backup run, once all nodes run and `check disk` passes");
+    }
+    if (run->error[0]) {
         log_warn("backup: run failed", LOG_STR("schedule", slot->name),
                  LOG_STR("backup", run->backup), LOG_STR("reason", run->error));
     } else {
@@ -185,7 +195,7 @@ static void runner_end(struct runner_slot *slot, const struct runner_view *v)
                  LOG_STR("backup", run->backup), LOG_U64("sent_bytes", run->sent_size),
                  LOG_STR("warning", run->warning));
     }
-    if (w->rc == 0 && !run->is_verification)
+    if (!run->error[0] && !run->is_verification)
         v->state->success_us = w->summary.taken_us;
     if (w->has_key)
         v->state->key = (ProtobufCBinaryData){sizeof(w->repository.key), w->repository.key};

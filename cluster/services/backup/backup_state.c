@@ -98,7 +98,8 @@ void backup_state_end(const Admin__BackupSchedule *schedule, Admin__BackupState 
     Admin__BackupRun *run = STEAL(state->run);
     run->ended_us = wallclock_us();
     *(run->is_verification ? &state->last_verification : &state->last_backup) = run;
-    if (!run->is_verification && run->error[0] && !run->is_cancelled)
+    /* Retries of an incomplete backup would soon fill keep_count. */
+    if (!run->is_verification && run->error[0] && !run->is_cancelled && !run->is_incomplete)
         state->retry_us = backup_plan_retry_us(schedule, run->ended_us);
 }
 

@@ -11,7 +11,7 @@
 enum {
     UPLOADS_WAIT_MS = 30000,
     UPLOADS_POLL_MS = 200,
-    UPLOADS_NAMES_MAX = 100 /* bytes in a warning */
+    UPLOADS_NAMES_MAX = 100 /* bytes in the gap's text */
 };
 
 struct uploads {
@@ -170,12 +170,14 @@ int backup_uploads_send(struct backup_work *w)
         backup_work_report(w, BACKUP_WORK_UPLOADS, folder, FILE_STORE_FOLDERS);
         rc = uploads_send_folder(&u, folder);
     }
-    if (rc == 0 && u.missing.size > 2) {
+    if (rc == 0 && u.missing.size > 2 &&
+        (w->summary.uploads > 0 || upload_census_has_slots(&u.census))) {
         const struct span names = span_of(u.missing.data + 2, u.missing.size - 4);
-        backup_work_warn(w, "no answer from %.*s: uploads that no other node has are missing",
-                         SPAN_ARG(span_first(names, UPLOADS_NAMES_MAX)));
+        strbuf_printf(&w->gap, "no answer from %.*s",
+                      SPAN_ARG(span_first(names, UPLOADS_NAMES_MAX)));
     }
     if (rc == 0 && u.unreadable_count > 0)
-        backup_work_warn(w, "%" PRIu64 " uploads could not be read", u.unreadable_count);
+        strbuf_printf(&w->gap, "%sno readable copy of %" PRIu64 " files",
+                      w->gap.size ? "; " : "", u.unreadable_count);
     return rc;
 }

@@ -8,5 +8,5 @@
 
 #include "cluster/services/backup/backup_work.h"
 
-/* Adds the files to the index. An unreachable node or an unreadable file is a warning. */
+/* Adds the files to the index. An unreachable node or an unreadable file is noted in w->gap. */
 int backup_uploads_send(struct backup_work *w);

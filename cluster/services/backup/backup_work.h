@@ -42,6 +42,7 @@ struct backup_work {
     bool has_key, has_catalog; /* repository.key and catalog are the target's */
     bool is_state_damaged;     /* this node's, so another node should take the backup */
     struct strbuf warning;
+    struct strbuf gap;            /* why the stored backup may lack uploaded files */
     Admin__BackupSummary summary; /* of the backup taken or verified */
 
     struct target target; /* its config is an input */
