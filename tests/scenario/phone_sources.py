@@ -349,6 +349,9 @@ def calls_cross_the_trunk_and_end_with_their_source():
             expect("on-the-phone" in body and "dialog-info" not in body, body)
             asked = phone.subscribe(user, headers={"Presenced-Scope": "user"}).next().body
             expect("on-the-phone" in asked and "dialog-info" not in asked, asked)
+            watched = phone.subscribe(user)
+            remote.ctl("acl", "remove", phone.address, "--yes")
+            watched.until(lambda notify: "deactivated" in notify["Subscription-State"])
         publish(pbx, "1001", document("partial", y="confirmed"), etag, to=remote)
         shows(user, "confirmed", "confirmed")
         publish(pbx, "1001", document(y="terminated"), to=remote)

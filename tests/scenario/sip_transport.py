@@ -242,6 +242,39 @@ def user_certificates():
 
 
 @case
+def a_peer_without_trust_loses_its_bindings_and_dialogs():
+    def ends(subscription):
+        last = subscription.until(lambda notify: notify.state == "terminated")
+        expect("deactivated" in last["Subscription-State"], last)
+
+    alice, bob, carol = sip_users(node(), "alice", "bob", "carol")
+    pki = node().pki / "proxy"
+    make_authority(pki)
+    make_certificate(pki, "proxy.test", "/CN=proxy.test", "subjectAltName=DNS:proxy.test")
+    node().ctl("tlspeer", "add", "proxy.test", "--ca-certificate", pki / "ca.pem")
+    node().ctl("tlscontext", "update", "default", "--peer-subject", "proxy.test")
+    secure = Agent(node(), bob, "tls", password="", certificate="proxy/proxy.test")
+    node().ctl("acl", "add", secure.address)
+    agents = {alice: trunk(node(), alice), bob: secure, carol: Agent(node(), carol)}
+    dialogs = {}
+    for user, agent in agents.items():
+        agent.register()
+        dialogs[user] = agent.subscribe(user)
+        dialogs[user].next()
+
+    node().ctl("acl", "remove", agents[alice].address, "--yes")
+    ends(dialogs[alice])
+    wait_for("the end of the binding", lambda: not records(node(), "registrations", alice))
+    dialogs[bob].refresh()
+    expect(records(node(), "registrations", bob), "a trusted peer has lost its binding")
+    node().ctl("tlscontext", "update", "default", "--peer-subject", "")
+    ends(dialogs[bob])
+    wait_for("the end of the binding", lambda: not records(node(), "registrations", bob))
+    dialogs[carol].refresh()
+    expect(records(node(), "registrations", carol), "a user has lost a binding")
+
+
+@case
 def tls_trunk_and_its_server():
     """The subject admits a trunk, and identifies it when we have to connect to it."""
     (alice,) = sip_users(node(), "alice")

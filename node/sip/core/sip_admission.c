@@ -439,6 +439,38 @@ static bool admission_take_user(struct sip_admission *a, struct sip_incoming *re
     return true;
 }
 
+/* ssl: of the source's connection, or NULL. */
+static struct phone_admission_source admission_source_of(const struct sip_hop *hop, SSL *ssl,
+                                                         struct sockaddr_storage *ret_address)
+{
+    sip_hop_to_socket(hop, ret_address);
+    return (struct phone_admission_source){
+        .address = ret_address,
+        .is_tls = hop->transport == SIP_HOP_TLS || hop->transport == SIP_HOP_WSS,
+        .certificate = ssl ? SSL_get0_peer_certificate(ssl) : NULL,
+        .chain = ssl ? SSL_get_peer_cert_chain(ssl) : NULL};
+}
+
+bool sip_admission_still_trusts(const struct sip_context *context, const struct sip_hop *source)
+{
+    struct sockaddr_storage peer;
+    struct sip_connection *connection = sip_connection_find(context->transport, source);
+    const struct phone_admission_source known =
+        admission_source_of(source, connection ? sip_connection_tls(connection) : NULL, &peer);
+
+    return known.is_tls && !known.certificate
+               ? phone_admission_lists(context->transport->admission, &peer)
+               : phone_admission_check(context->transport->admission, &known).is_trusted;
+}
+
+bool sip_admission_poll_trust(const struct sip_context *context, uint64_t *version)
+{
+    const uint64_t former = *version;
+
+    *version = phone_admission_version(context->transport->admission);
+    return *version != former;
+}
+
 bool sip_admission_check(struct sip_admission *admission, struct sip_incoming *request,
                          unsigned admit)
 {
@@ -447,12 +479,8 @@ bool sip_admission_check(struct sip_admission *admission, struct sip_incoming *r
     struct sip_connection *connection = sip_connection_find(transport, &request->source);
     SSL *ssl = connection ? sip_connection_tls(connection) : NULL;
     const bool is_websocket = request->source.transport == SIP_HOP_WSS;
-    const struct phone_admission_source source = {
-        .address = &peer,
-        .is_tls = request->source.transport == SIP_HOP_TLS || is_websocket,
-        .certificate = ssl ? SSL_get0_peer_certificate(ssl) : NULL,
-        .chain = ssl ? SSL_get_peer_cert_chain(ssl) : NULL};
-    sip_hop_to_socket(&request->source, &peer);
+    const struct phone_admission_source source =
+        admission_source_of(&request->source, ssl, &peer);
     /* Any web page can open a WebSocket from the address of a trusted peer. */
     const struct phone_admission_verdict verdict =
         is_websocket ? (struct phone_admission_verdict){.reason = "it uses WebSocket"}

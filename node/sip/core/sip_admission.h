@@ -17,3 +17,11 @@ void sip_admission_free(struct sip_admission *admission);
  * matches none of them, replies with a challenge or an error and returns false. */
 bool sip_admission_check(struct sip_admission *admission, struct sip_incoming *request,
                          unsigned admit);
+
+/* Whether the source of an earlier request is still a trusted peer. If its TLS connection has
+ * closed, only its address counts. */
+bool sip_admission_still_trusts(const struct sip_context *context,
+                                const struct sip_hop *source);
+
+/* Whether that may have changed since the call that stored *version, which is 0 at first. */
+bool sip_admission_poll_trust(const struct sip_context *context, uint64_t *version);

@@ -12,6 +12,7 @@
 #include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/telephony/phone/phone_state.h"
 #include "node/im/core/im_command.h"
+#include "node/sip/core/sip_admission.h"
 #include "node/sip/core/sip_client.h"
 #include "node/sip/core/sip_incoming.h"
 #include "node/sip/phone/line_watch.h"
@@ -49,6 +50,7 @@ struct line_notifier {
     struct sip_context *context;
     struct line_watch *watch; /* from the first subscription on */
     struct hashmap by_tag, by_key;
+    uint64_t trust_version; /* for sip_admission_poll_trust() */
     struct metric *dialog_count;
 };
 
@@ -389,6 +391,23 @@ static void *line_notifier_open(struct sip_context *context)
     return n;
 }
 
+/* Ends the subscriptions of peers that are no longer trusted. */
+static void line_notifier_tick(void *state)
+{
+    struct line_notifier *n = state;
+    void *value = NULL;
+
+    if (!sip_admission_poll_trust(n->context, &n->trust_version))
+        return;
+    for (size_t at = 0; hashmap_next(&n->by_tag, &at, NULL, &value);) {
+        struct line_dialog *d = value;
+        if (!d->end_reason && !sip_admission_still_trusts(n->context, &d->flow)) {
+            d->end_reason = "deactivated";
+            line_dialog_notify(d);
+        }
+    }
+}
+
 static void line_notifier_close(void *state)
 {
     struct line_notifier *n = state;
@@ -411,4 +430,5 @@ static const struct sip_context_route line_notifier_routes[] = {
 const struct sip_module line_notifier_module = {.routes = line_notifier_routes,
                                                 .is_telephony_only = true,
                                                 .open = line_notifier_open,
+                                                .tick = line_notifier_tick,
                                                 .close = line_notifier_close};

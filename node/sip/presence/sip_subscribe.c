@@ -235,6 +235,7 @@ static void subscribe_tick(void *state)
 {
     struct sip_notifier *notifier = state;
     subscribe_check_lamps(notifier);
+    sip_subscription_check_peers(notifier);
     metric_set(notifier->gauge, (double)record_table_count(notifier->table));
 }
 

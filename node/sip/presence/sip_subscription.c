@@ -7,6 +7,7 @@
 #include "base/util/list.h"
 #include "base/util/mem.h"
 #include "node/im/hub/im_hub.h"
+#include "node/sip/core/sip_admission.h"
 #include "node/sip/core/sip_grant.h"
 #include "node/sip/presence/sip_follow.h"
 #include "node/sip/presence/sip_lamp.h"
@@ -242,6 +243,22 @@ void sip_subscription_check_users(struct sip_notifier *notifier, const struct ha
              s = LIST_NEXT(s, of_user))
             if (s->record)
                 subscription_end_if_revoked(s);
+}
+
+void sip_subscription_check_peers(struct sip_notifier *notifier)
+{
+    const struct record *record = NULL;
+    if (!sip_admission_poll_trust(notifier->context, &notifier->trust_version))
+        return;
+    for (size_t at = 0; (record = record_table_next(notifier->table, &at));) {
+        struct sip_dialog dialog;
+        if (!record->data)
+            continue;
+        sip_subscription_read(record->data, &dialog);
+        if ((dialog.flags & SIP_DIALOG_FROM_TRUNK) &&
+            !sip_admission_still_trusts(notifier->context, &dialog.flow))
+            sip_subscription_end(record->data, NULL, "deactivated");
+    }
 }
 
 /* ---- The table -------------------------------------------------------------------------- */

@@ -23,7 +23,8 @@ struct sip_notifier {
     struct sip_subscription *first_ready, *last_ready;
     uv_idle_t *idle; /* runs while any subscription is ready */
     struct sip_pidf_cache *cache;
-    uint32_t lamp_policy; /* the settings that the lamps were last notified under */
+    uint32_t lamp_policy;   /* the settings that the lamps were last notified under */
+    uint64_t trust_version; /* for sip_admission_poll_trust() */
     struct strbuf headers, body, content_type; /* of the NOTIFY being built */
     /* A lamp on any node shows the user's calls until that loop time. May be NULL. */
     void (*lamp_watches)(void *arg, struct span user, uint64_t until_ms);
@@ -98,6 +99,9 @@ void sip_subscription_remove(struct sip_subscription *s);
 
 /* Ends those of these subscribers, the keys of the map, whose grant has ended. */
 void sip_subscription_check_users(struct sip_notifier *notifier, const struct hashmap *users);
+
+/* Ends those of peers that are no longer trusted. */
+void sip_subscription_check_peers(struct sip_notifier *notifier);
 
 /* Ends one hold. It may free the subscription. */
 void sip_subscription_release(struct sip_subscription *s);

@@ -42,7 +42,8 @@ struct sip_registrar {
     struct sip_registrar_events observer;
     /* A REGISTER was accepted, on any node. Set by the notifier; may be NULL. */
     void (*registered)(struct sip_context *context, const struct record *binding);
-    struct sip_hop flow; /* for sip_registrar_address() */
+    struct sip_hop flow;    /* for sip_registrar_address() */
+    uint64_t trust_version; /* for sip_admission_poll_trust() */
     struct metric *gauge;
 };
 

@@ -7,6 +7,7 @@
 #include "base/util/mem.h"
 #include "base/util/utf8.h"
 #include "cluster/services/config/cluster_settings.h"
+#include "node/sip/core/sip_admission.h"
 #include "node/sip/core/sip_home.h"
 #include "node/sip/core/sip_target.h"
 #include "node/sip/registrar/sip_bindings.h"
@@ -291,9 +292,24 @@ static void *registrar_open(struct sip_context *context)
     return registrar;
 }
 
+/* Removes this node's bindings from peers that are no longer trusted. */
+static void registrar_check_peers(struct sip_registrar *registrar)
+{
+    struct record *record = NULL;
+    if (!sip_admission_poll_trust(registrar->context, &registrar->trust_version))
+        return;
+    for (size_t at = 0; (record = record_table_next(registrar->table, &at));) {
+        const struct sip_bindings_value value = sip_bindings_read(record);
+        if (value.is_from_trunk && record_table_is_owner(registrar->table, record) &&
+            !sip_admission_still_trusts(registrar->context, &value.flow))
+            sip_bindings_remove(registrar, record);
+    }
+}
+
 static void registrar_tick(void *state)
 {
-    const struct sip_registrar *registrar = state;
+    struct sip_registrar *registrar = state;
+    registrar_check_peers(registrar);
     metric_set(registrar->gauge, (double)record_table_count(registrar->table));
 }
 

@@ -308,3 +308,27 @@ phone_admission_check(struct phone_admission *admission,
     }
     return *verdict;
 }
+
+bool phone_admission_lists(struct phone_admission *admission,
+                           const struct sockaddr_storage *address)
+{
+    uint8_t bytes[CIDR_ADDRESS_SIZE];
+
+    admission_refresh(admission);
+    cidr_address(address, bytes);
+    for (size_t i = 0; i < admission->trunk_count; i++)
+        if (admission_match(admission->trunk_networks[i], bytes) >= 0)
+            return true;
+    return admission_match(admission->acl_networks, bytes) >= 0;
+}
+
+uint64_t phone_admission_version(const struct phone_admission *admission)
+{
+    static const struct object_kind *const kinds[] = {&kinds_phone_acl, &kinds_phone_subject,
+                                                      &kinds_phone_context, &kinds_phone_trunk};
+    uint64_t version = 0;
+
+    for (size_t i = 0; i < COUNT_OF(kinds); i++)
+        version += object_store_version(replica_view(admission->replica), kinds[i]);
+    return version;
+}

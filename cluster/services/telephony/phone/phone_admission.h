@@ -45,3 +45,11 @@ void phone_admission_free(struct phone_admission *admission); /* accepts NULL */
 struct phone_admission_verdict
 phone_admission_check(struct phone_admission *admission,
                       const struct phone_admission_source *source);
+
+/* Whether an ACL or a trunk has the address, which is all that can be known of a TLS peer
+ * without its certificate. */
+bool phone_admission_lists(struct phone_admission *admission,
+                           const struct sockaddr_storage *address);
+
+/* Changes whenever an administrator may have withdrawn a peer's trust. */
+uint64_t phone_admission_version(const struct phone_admission *admission);
