@@ -23,6 +23,8 @@ static struct {
     pthread_mutex_t lock;
     struct fault_point points[FAULTS_MAX];
     size_t point_count;
+    bool is_confined; /* to `thread` */
+    pthread_t thread;
 } armed_faults = {.lock = PTHREAD_MUTEX_INITIALIZER};
 
 /* The caller holds the lock. */
@@ -47,7 +49,9 @@ bool faults_hit(const char *name)
 {
     (void)pthread_mutex_lock(&armed_faults.lock);
     struct fault_point *p = fault_find(span_text(name));
-    const bool fails = p && fault_strikes(p);
+    const bool is_spared =
+        armed_faults.is_confined && !pthread_equal(armed_faults.thread, pthread_self());
+    const bool fails = p && !is_spared && fault_strikes(p);
     (void)pthread_mutex_unlock(&armed_faults.lock);
     return fails;
 }
@@ -160,10 +164,19 @@ uint64_t faults_passed(const char *name)
     return count;
 }
 
+void faults_confine(void)
+{
+    (void)pthread_mutex_lock(&armed_faults.lock);
+    armed_faults.is_confined = true;
+    armed_faults.thread = pthread_self();
+    (void)pthread_mutex_unlock(&armed_faults.lock);
+}
+
 void faults_reset(void)
 {
     (void)pthread_mutex_lock(&armed_faults.lock);
     armed_faults.point_count = 0;
+    armed_faults.is_confined = false;
     atomic_store(&faults_armed, false);
     (void)pthread_mutex_unlock(&armed_faults.lock);
 }

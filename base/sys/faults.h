@@ -40,5 +40,8 @@ int faults_arm_text(const char *text, struct strbuf *ret_why);
 /* How often an armed point was reached, whether or not it failed. */
 uint64_t faults_passed(const char *name);
 
+/* Until faults_reset(), other threads than this one reach no point. */
+void faults_confine(void);
+
 /* Disarms all points. */
 void faults_reset(void);

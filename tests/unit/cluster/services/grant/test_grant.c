@@ -4,6 +4,7 @@
 
 #include "base/util/cleanup.h"
 #include "cluster/services/grant/grant_revocation.h"
+#include "tests/support/failing_reads.h"
 #include "tests/support/store.h"
 
 enum { HOUR_MS = 3600000 };
@@ -169,11 +170,26 @@ static void each_generation_is_used_once(void **state)
 
 #define GRANT_TEST(name) cmocka_unit_test_setup_teardown(name, grants_setup, grants_teardown)
 
+static void a_failed_read_lifts_no_revocation(void **state)
+{
+    struct grant grant = grant_of(GRANT_CONSOLE, STORE_ALICE, NULL);
+    struct object_batch batch = {0};
+    (void)state;
+    grant.stamp.login_ms -= HOUR_MS;
+    grant_revocation_stage_user(&batch, GRANT_CONSOLE, STORE_ALICE, "");
+    assert_int_equal(commit(&batch), STORE__RESULT__OUTCOME__DONE);
+    FAILING_READS_EACH (nth) {
+        const int verdict = grant_check(view(), &grant);
+        assert_true(verdict == GRANT_REVOKED || verdict == ERR_STORAGE);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         GRANT_TEST(a_recreated_account_inherits_no_grant),
         GRANT_TEST(without_an_index_the_account_must_be_older),
+        GRANT_TEST(a_failed_read_lifts_no_revocation),
         GRANT_TEST(revocations_have_a_scope),
         GRANT_TEST(a_copied_revocation_of_an_entry_needs_no_account),
         GRANT_TEST(polling_reports_each_revocation_once),

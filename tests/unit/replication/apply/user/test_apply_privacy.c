@@ -3,6 +3,7 @@
 #include "tests/support/unit.h"
 
 #include "replication/read/read_privacy.h"
+#include "tests/support/failing_reads.h"
 #include "tests/support/store.h"
 
 enum { NAMES = 3, ITEMS_MAX = 8, SESSIONS = 2, NONE = -1 };
@@ -230,10 +231,27 @@ static void lists_follow_renames_and_removals(void **state)
     store_close(&s);
 }
 
+static void a_failed_read_lifts_no_block(void **state)
+{
+    struct store s;
+    (void)state;
+    open_store(&s);
+    assert_string_equal(store_block(&s, STORE_ALICE, STORE_BOB).reason, "");
+    FAILING_READS_EACH (nth)
+        assert_int_not_equal(blocks(&s, STORE_ALICE, READ_PRIVACY_MESSAGE, STORE_BOB), 0);
+    FAILING_READS_EACH (nth)
+        assert_int_not_equal(blocks(&s, sessions[0], READ_PRIVACY_PRESENCE_OUT, STORE_BOB), 0);
+    FAILING_READS_EACH (nth)
+        assert_int_not_equal(
+            read_is_blocked(store_view(&s), SPAN(STORE_ALICE), SPAN(STORE_BOB)), 0);
+    store_close(&s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(lists_follow_the_model),
+        cmocka_unit_test(a_failed_read_lifts_no_block),
         cmocka_unit_test(lists_follow_renames_and_removals),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
