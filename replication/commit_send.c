@@ -3,6 +3,7 @@
 
 #include "base/event/loop.h"
 #include "base/event/shared_ref.h"
+#include "base/sys/failed_read.h"
 #include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
@@ -76,7 +77,8 @@ void commit_send_within(struct replica *replica, struct loop *loop,
         loop_timer_after(loop, &c->deadline, limit_ms);
     }
     proposal_fill(&c->proposal, command);
-    const int rc = replica_propose(replica, &c->proposal);
+    const int rc =
+        failed_read_is_noted() ? ERR_STORAGE : replica_propose(replica, &c->proposal);
     if (rc < 0)
         proposal_queue_answer(&c->proposal, rc);
 }

@@ -11,7 +11,8 @@
 struct loop;
 struct replica;
 
-/* rc as in proposal.h. result is borrowed, and NULL unless rc is 0. */
+/* rc as in proposal.h, or ERR_STORAGE: the command was not proposed, because it may rest on a
+ * failed read (failed_read.h). result is borrowed, and NULL unless rc is 0. */
 typedef void (*commit_send_fn)(int rc, const Store__Result *result, void *arg);
 
 /* The command is copied. done may be NULL. It is called once, and never from inside this call,

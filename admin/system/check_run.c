@@ -520,7 +520,7 @@ static void check_run_those(struct check_run *run, bool is_on_loop)
          (part = check_part_at(i, is_witness)) && (i < FAMILY_COUNT || run->domain); i++) {
         assert(check_run_family(part->name)); /* add it to check_family.h */
         if (part->is_on_loop == is_on_loop && (run->families & check_run_family(part->name)))
-            part->run(&run->report);
+            check_report_run(&run->report, part);
     }
 }
 
@@ -575,7 +575,10 @@ void check_run_start(struct services_context *services, check_run_set wanted, ch
     run->families = wanted;
     run->done = done;
     run->arg = arg;
-    if (read_cluster(replica_view(services->replica), &cluster) == 1)
+    const int rc = read_cluster(replica_view(services->replica), &cluster);
+    if (rc < 0) /* the modules' families are left out */
+        check_report_add_unreadable(&run->report, "node");
+    if (rc == 1)
         run->domain = arena_text(&run->report.arena, span_text(cluster->domain));
     admin_status_collect_nodes(services, &run->report.arena, &run->all);
     cluster_health_judge(run->all.nodes, run->all.count, run->all.leader_id != 0, &run->health);

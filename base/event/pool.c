@@ -7,6 +7,7 @@
 
 #include "base/event/loop.h"
 #include "base/event/thread_nice.h"
+#include "base/sys/failed_read.h"
 #include "base/util/cleanup.h"
 #include "base/util/container_of.h"
 #include "base/util/err.h"
@@ -48,13 +49,25 @@ static struct pool_job *pool_wait_for_job(struct pool *pool)
     return job;
 }
 
+static void pool_deliver_after_failed_read(struct message *done, void *owner)
+{
+    done->deliver = CONTAINER_OF(done, struct pool_job, done)->deliver;
+    failed_read_note();
+    done->deliver(done, owner);
+}
+
 static void *pool_thread(void *arg)
 {
     struct pool *pool = arg;
     (void)pthread_setname_np(pthread_self(), "pool");
     thread_nice_thread(POOL_NICENESS);
     for (struct pool_job *job = pool_wait_for_job(pool); job; job = pool_wait_for_job(pool)) {
+        failed_read_clear();
         job->work(job);
+        if (failed_read_is_noted()) {
+            job->deliver = job->done.deliver;
+            job->done.deliver = pool_deliver_after_failed_read;
+        }
         loop_reply(job->home, &job->done);
     }
     return NULL;

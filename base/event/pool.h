@@ -5,6 +5,8 @@
  * originating loop (home) as a message. The queue is bounded: when it is full, the submitter
  * must shed load. Pool threads have a lower priority than the loops (base/event/thread_nice.h).
  *
+ * A read that fails in work() also counts as failed in done.deliver (base/sys/failed_read.h).
+ *
  * Threads: pool_submit() from any; work() runs on a pool thread, done.deliver on home. */
 #pragma once
 
@@ -22,7 +24,10 @@ struct pool_job {
     struct message done;
     void (*work)(struct pool_job *job);
     struct loop *home;
-    uint64_t caller, round; /* the pool's */
+
+    /* The pool's. */
+    uint64_t caller, round;
+    void (*deliver)(struct message *done, void *owner);
 };
 
 /* threads >= 1; queue_max >= 1 limits the waiting jobs. Returns 0 or a negative error. */

@@ -451,7 +451,8 @@ static bool call_is_doubtful(const struct rpc_call *call)
 {
     const char *path = call->method->path;
     return failed_read_is_noted() &&
-           span_has_prefix(span_text(path), SPAN("/presenced.admin.")) &&
+           (span_has_prefix(span_text(path), SPAN("/presenced.admin.")) ||
+            span_has_prefix(span_text(path), SPAN("/presenced.peering."))) &&
            !strstr(path, ".ClusterService/") && !strstr(path, ".CheckService/") &&
            !strstr(path, ".DiagService/");
 }

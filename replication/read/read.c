@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "base/sys/failed_read.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
@@ -20,8 +21,10 @@ int read_row(const struct statedb_view *view, enum keyspace_cf cf, const struct 
     if (rc != 1)
         return rc;
     ProtobufCMessage *row = read_cursor_unpack(type, strbuf_span(&value));
-    if (!row)
+    if (!row) {
+        failed_read_note();
         return ERR_CORRUPT;
+    }
     memcpy(ret_row, &row, sizeof(void *)); /* the caller's type starts with this base */
     return 1;
 }

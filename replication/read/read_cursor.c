@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/sys/failed_read.h"
 #include "base/util/arena.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
@@ -103,6 +104,8 @@ bool read_cursor_check(struct read_cursor *c, int rc)
 {
     if (rc >= 0)
         return true;
+    if (rc == ERR_CORRUPT) /* perhaps a row that is read but does not decode */
+        failed_read_note();
     if (c->ret_rc)
         *c->ret_rc = rc;
     (void)statedb_scan_close(STEAL(c->scan));

@@ -4,6 +4,9 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+#include "base/sys/failed_read.h"
+#include "base/util/cleanup.h"
+#include "base/util/strbuf.h"
 #include "base/util/utf8.h"
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/core/services_context.h"
@@ -35,6 +38,31 @@ void check_report_add(struct check_report *report, const char *id, Admin__Findin
     if (state != CHECK_REPORT_PASS && fix)
         finding->fix = arena_text(arena, span_text(fix));
     report->findings[report->count++] = finding;
+}
+
+void check_report_add_unreadable(struct check_report *report, const char *family)
+{
+    CLEANUP(strbuf_done) struct strbuf id = {0};
+
+    strbuf_printf(&id, "%s.unreadable", family);
+    check_report_add(report, arena_text(&report->arena, strbuf_span(&id)), CHECK_REPORT_FAIL,
+                     "presencectl cluster status",
+                     "the check is incomplete: " FAILED_READ_TEXT);
+}
+
+void check_report_run(struct check_report *report, const struct check_report_family *family)
+{
+    const uint64_t mark = failed_read_mark();
+    size_t kept = report->count;
+
+    family->run(report);
+    if (!failed_read_since(mark))
+        return;
+    for (size_t i = kept; i < report->count; i++)
+        if (report->findings[i]->state != CHECK_REPORT_PASS)
+            report->findings[kept++] = report->findings[i];
+    report->count = kept;
+    check_report_add_unreadable(report, family->name);
 }
 
 void check_report_note(struct check_report *report, const char *id, const char *fix,

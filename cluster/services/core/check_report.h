@@ -62,6 +62,12 @@ void check_report_add(struct check_report *report, const char *id, Admin__Findin
                       const char *fix, const char *format, ...)
     __attribute__((format(printf, 5, 6)));
 
+/* Runs a family. If one of its reads fails, the family fails, and none of its findings passes.
+ */
+void check_report_run(struct check_report *report, const struct check_report_family *family);
+/* Adds the finding for such a failure. */
+void check_report_add_unreadable(struct check_report *report, const char *family);
+
 /* Adds a finding that passes, about a value that may be a deliberate choice. */
 void check_report_note(struct check_report *report, const char *id, const char *fix,
                        const char *text);

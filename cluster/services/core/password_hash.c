@@ -3,6 +3,7 @@
 
 #include "base/event/pool.h"
 #include "base/sys/entropy.h"
+#include "base/sys/failed_read.h"
 #include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
@@ -17,6 +18,7 @@ struct password_hash_list {
     size_t count, next; /* rows in total; the first row not yet given to a job */
     unsigned jobs;      /* running */
     int rc;
+    bool has_failed_read; /* when it was started */
     password_hash_done_fn done;
     void *arg;
 };
@@ -98,6 +100,8 @@ static void password_list_continue(struct password_hash_list *list)
     }
     if (list->jobs > 0)
         return;
+    if (list->has_failed_read)
+        failed_read_note();
     list->done(list->rc, list->arg);
     free(list);
 }
@@ -121,6 +125,7 @@ struct password_hash_list *password_hash_derive(struct pool *pool, struct loop *
         .iterations = iterations,
         .rows = rows,
         .count = count,
+        .has_failed_read = failed_read_is_noted(),
         .done = done,
         .arg = arg,
     };

@@ -31,7 +31,8 @@ struct password_hash {
  * (stopped). The list is invalid from then on. */
 typedef void (*password_hash_done_fn)(int rc, void *arg);
 
-/* rows are borrowed until done. */
+/* rows are borrowed until done. A read that has failed before this call, such as that of a
+ * password rule, also counts as failed in done (failed_read.h). */
 struct password_hash_list *password_hash_derive(struct pool *pool, struct loop *home,
                                                 uint32_t iterations, struct password_hash *rows,
                                                 size_t count, password_hash_done_fn done,

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/services/core/services_propose.h"
 
+#include "base/sys/failed_read.h"
 #include "base/util/cleanup.h"
 #include "base/util/container_of.h"
 #include "base/util/err.h"
@@ -60,6 +61,10 @@ static void pending_call_fail(struct rpc_call *call, int rc)
     case ERR_FULL:
         rpc_call_fail(call, RPC_STATUS_RESOURCE_EXHAUSTED, "try again in a moment",
                       "too many changes are pending");
+        return;
+    case ERR_STORAGE:
+        rpc_call_fail(call, RPC_STATUS_DATA_LOSS, "presencectl cluster status",
+                      FAILED_READ_TEXT);
         return;
     case ERR_DENIED:
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "use another node",
@@ -169,7 +174,9 @@ static void pending_call_start(struct services_context *services, const Store__C
     pending->proposal.answered = pending_call_answered;
     proposal_fill(&pending->proposal, command);
     services_context_hold(services);
-    const int rc = replica_propose(services->replica, &pending->proposal);
+    const int rc = failed_read_is_noted()
+                       ? ERR_STORAGE
+                       : replica_propose(services->replica, &pending->proposal);
     if (rc < 0)
         proposal_queue_answer(&pending->proposal, rc);
 }

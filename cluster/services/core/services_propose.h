@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Proposes a command for an RPC, waits for the result, and turns failures into RPC errors.
  * A command is reported as applied only after this node's workers have followed the change feed
- * up to it, so a client's next stanza to this node sees its effect.
+ * up to it, so a client's next stanza to this node sees its effect. After a failed read
+ * (failed_read.h), a command is refused with ERR_STORAGE.
  *
  * Threads: the admin loop only. */
 #pragma once

@@ -6,6 +6,7 @@
 #include <stdio.h>
 
 #include "base/event/loop.h"
+#include "base/sys/failed_read.h"
 #include "base/sys/log.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
@@ -26,6 +27,7 @@
 
 enum {
     JOB_PAUSE_MS = 1000,
+    JOB_RESTART_MS = 5000,       /* after a failed read */
     JOB_COMMANDS_IN_FLIGHT = 64, /* bounds the delay for users' messages */
     JOB_CHUNK_LINES = 500,
     JOB_LINE_SUBJECT_MAX = 200, /* bytes */
@@ -450,6 +452,22 @@ static void job_stage_journal(struct job_run *run)
                                   run->job->checkpoint->journal_count, &chunk);
 }
 
+static void job_abandon(struct wheel_timer *timer, void *arg)
+{
+    (void)timer;
+    job_run_stop(arg);
+}
+
+/* The step may have taken a row for missing, and has changed the run's state. So the job starts
+ * again from its stored row, as after a takeover. */
+static void job_drop_step(struct job_run *run)
+{
+    log_error("job: a step is dropped, because " FAILED_READ_TEXT,
+              LOG_STR("job", run->job->name));
+    run->timer.expired = job_abandon;
+    loop_timer_after(run->services->loop, &run->timer, JOB_RESTART_MS);
+}
+
 static void job_step(struct wheel_timer *timer, void *arg)
 {
     struct job_run *run = arg;
@@ -470,6 +488,10 @@ static void job_step(struct wheel_timer *timer, void *arg)
         run->type->step(run);
         run->is_repeat = false;
         job_stage_journal(run);
+    }
+    if (failed_read_is_noted()) {
+        job_drop_step(run);
+        return;
     }
     struct job_change *commit = job_add_change(run, (struct job_item){0});
     proposal_fill(&commit->proposal, object_batch_command(&run->batch));

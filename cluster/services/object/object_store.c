@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/services/object/object_store.h"
 
+#include "base/sys/failed_read.h"
 #include "base/util/arena.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
@@ -21,8 +22,10 @@ void *object_store_decode(const struct object_kind *kind, const Store__ObjectRow
     void *object =
         protobuf_c_message_unpack(kind->type, &allocator, row->data.len, row->data.data);
 
-    if (!object)
+    if (!object) {
+        failed_read_note();
         return NULL;
+    }
     *object_value_name(object) = arena_text(arena, span_text(row->name));
     *object_value_uuid(object) = arena_text(arena, span_text(row->uuid));
     *object_value_version(object) = row->version;
@@ -176,6 +179,13 @@ int object_store_any(const struct statedb_view *view, const struct object_kind *
 uint64_t object_store_version(const struct statedb_view *view, const struct object_kind *kind)
 {
     return read_object_version(view, kind->id);
+}
+
+uint64_t object_store_cache_version(const struct statedb_view *view,
+                                    const struct object_kind *kind)
+{
+    const uint64_t version = object_store_version(view, kind);
+    return version + failed_read_mark();
 }
 
 bool object_store_is_writable(const struct statedb_view *view)

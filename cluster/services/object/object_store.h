@@ -103,6 +103,9 @@ int object_store_any(const struct statedb_view *view, const struct object_kind *
 
 /* Changes whenever an object of the kind does; 0 before the first. One lookup. */
 uint64_t object_store_version(const struct statedb_view *view, const struct object_kind *kind);
+/* For a cache of the calling thread: it also changes when a read fails on that thread. */
+uint64_t object_store_cache_version(const struct statedb_view *view,
+                                    const struct object_kind *kind);
 
 /* Whether every node runs a version that knows objects. Until then changes are refused. */
 bool object_store_is_writable(const struct statedb_view *view);

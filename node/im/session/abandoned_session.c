@@ -174,7 +174,7 @@ static void abandoned_answered(int rc, const Store__Result *result, void *arg)
 {
     struct abandoned_session *a = arg;
     struct im_worker *w = a->user->worker;
-    if (rc == ERR_UNKNOWN || rc == ERR_NOT_LEADER || rc == ERR_FULL ||
+    if (rc == ERR_UNKNOWN || rc == ERR_NOT_LEADER || rc == ERR_FULL || rc == ERR_STORAGE ||
         (rc == 0 && result->outcome == STORE__RESULT__OUTCOME__STALE)) {
         loop_timer_after(w->loop, &a->retry, ABANDONED_RETRY_MS);
         return;

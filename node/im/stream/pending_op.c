@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/event/loop.h"
+#include "base/sys/failed_read.h"
 #include "base/util/mem.h"
 #include "node/im/core/actor_msg.h"
 #include "node/im/core/im.h"
@@ -17,6 +18,7 @@ struct pending_op *pending_op_new(struct session *s, enum pending_op_kind kind, 
 {
     struct pending_op *op = mem_zeroed(1, sizeof(*op));
     op->kind = kind;
+    op->has_failed_read = failed_read_is_noted();
     op->session = s;
     op->worker = s->worker;
     op->n = n;

@@ -55,6 +55,7 @@ struct pending_op {
     uint64_t behind;                   /* if transient: n of the message that it waits for */
     struct order_barrier_wait barrier; /* for a message */
     struct wheel_timer overdue;        /* set while it waits for earlier transient stanzas */
+    bool has_failed_read;              /* in the loop iteration that made it */
     bool is_proposed;
     bool is_withdrawn; /* from the log's path (degraded_send.h); its answer is ignored */
     bool is_set_aside; /* set_aside.h */
@@ -82,6 +83,14 @@ void pending_op_free_answered(struct pending_op *op);
 static inline bool pending_op_is_durable(const struct pending_op *op)
 {
     return op->kind == PENDING_OP_MESSAGE || op->kind == PENDING_OP_COMMAND;
+}
+
+/* Whether its command may rest on a failed read. The applier alone decides about a message, a
+ * subscription and leaving a room. */
+static inline bool pending_op_is_doubtful(const struct pending_op *op)
+{
+    return op->has_failed_read && op->command && !op->presence &&
+           op->command->body_case != STORE__COMMAND__BODY_ROOM_LEAVE;
 }
 
 static inline bool pending_op_is_transient(const struct pending_op *op)

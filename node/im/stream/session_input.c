@@ -397,8 +397,8 @@ static int session_input_propose(struct pending_op *op,
         proposal_fill(&op->proposal, op->command);
         *place = NULL;
     }
-    if (op->proposal.rc < 0)
-        return op->proposal.rc;
+    if (op->proposal.rc < 0 || pending_op_is_doubtful(op))
+        return op->proposal.rc < 0 ? op->proposal.rc : ERR_STORAGE;
     if (op->proposal.command.size > APPLY_OUTBOX_ITEM_MAX && session_input_may_be_queued(op))
         return ERR_TOO_BIG;
     if (numbers->safe < numbers->n)

@@ -2,11 +2,15 @@
 #include "tests/support/unit.h"
 
 #include "base/event/loop.h"
+#include "base/sys/failed_read.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "replication/commit_send.h"
 #include "replication/raft/command.h"
+#include "replication/raft/level.h"
+#include "replication/read/read_node.h"
 #include "replication/replica.h"
+#include "tests/support/failing_reads.h"
 #include "tests/support/tempdir.h"
 
 static struct tempdir dir;
@@ -63,7 +67,7 @@ static int tear_down(void **state)
 {
     (void)state;
     replica_free(replica);
-    loop_free(home);
+    loop_free(STEAL(home));
     tempdir_remove(&dir);
     return 0;
 }
@@ -105,11 +109,26 @@ static void a_time_limit_gives_one_answer(void **state)
     assert_int_equal(a.rc, has_leader ? 0 : ERR_UNKNOWN);
 }
 
+static void nothing_is_proposed_after_a_failed_read(void **state)
+{
+    (void)state;
+    FAILING_READS_EACH (nth) {
+        const uint64_t mark = failed_read_mark();
+        (void)read_node_has_level(replica_view(replica), LEVEL_OBJECTS);
+        const int want = failed_read_since(mark) ? ERR_STORAGE : 0;
+        loop_free(STEAL(home));
+        const struct answer a = send_command(false);
+        assert_true(a.count == 1 && a.rc == want && a.has_result == (want == 0));
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_committed_command_has_a_result, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_refusal_is_reported_after_the_call, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(nothing_is_proposed_after_a_failed_read, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(a_stopped_loop_gets_no_answer, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_time_limit_gives_one_answer, set_up, tear_down),

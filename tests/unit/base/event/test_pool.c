@@ -5,6 +5,7 @@
 
 #include "base/event/loop.h"
 #include "base/event/pool.h"
+#include "base/sys/failed_read.h"
 #include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
@@ -167,11 +168,45 @@ static void callers_take_turns_and_have_a_share(void **state)
     loop_free(o.loop);
 }
 
+static void reading_work(struct pool_job *job)
+{
+    if (CONTAINER_OF(job, struct sum_job, job)->number == 2)
+        failed_read_note();
+}
+
+static void reading_done(struct message *self, void *owner)
+{
+    struct sum_job *j = CONTAINER_OF(self, struct sum_job, job.done);
+    assert_true(self->deliver == reading_done);
+    j->square = failed_read_is_noted() ? j->number : 0;
+    failed_read_clear();
+    sum_done(self, owner);
+}
+
+static void a_failed_read_comes_home_with_its_job_only(void **state)
+{
+    (void)state;
+    struct office o;
+    office_open(&o, 1, 3);
+    o.wanted = 3;
+    for (uint64_t i = 1; i <= 3; i++) {
+        struct sum_job *j = sum_new(&o, i);
+        j->job.work = reading_work;
+        j->job.done.deliver = reading_done;
+        assert_int_equal(pool_submit(o.pool, &j->job), 0);
+    }
+    loop_run(o.loop);
+    assert_int_equal(o.sum, 2);
+    pool_free(o.pool);
+    loop_free(o.loop);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(jobs_come_home_more_than_a_mailbox_holds),
         cmocka_unit_test(full_refuses_and_the_rest_is_discarded_at_the_end),
+        cmocka_unit_test(a_failed_read_comes_home_with_its_job_only),
         cmocka_unit_test(callers_take_turns_and_have_a_share),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -5,6 +5,7 @@
 #include <grpc/health/v1/health.pb-c.h>
 #include <stdio.h>
 
+#include "base/sys/failed_read.h"
 #include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
@@ -309,9 +310,34 @@ static void timeouts_parse(void **state)
         assert_int_equal(rpc_call_timeout_parse(span_text(rows[i].text)), rows[i].ms);
 }
 
+static void a_failed_read_replaces_an_answer(void **state)
+{
+    static const char *const rows[][2] = {
+        {"/presenced.admin.v1.UserService/List", "grpc-status=15;"},
+        {"/presenced.peering.v1.ConversationService/List", "grpc-status=15;"},
+        {"/presenced.admin.v1.ClusterService/GetStatus", "grpc-status=0;"},
+        {"/presenced.link.v1.CheckpointService/Read", "grpc-status=0;"},
+    };
+    (void)state;
+    failed_read_note();
+    for (size_t i = 0; i < COUNT_OF(rows); i++) {
+        const struct rpc_method method = {
+            .path = rows[i][0], TYPES, .role = RPC_ROLE_ANYONE, .handle = method_echo};
+        const struct rpc_host server = {.table = &(struct rpc_table){&method, 1},
+                                        .ended = host_ended};
+        struct fake f;
+        fake_fill(&f, "POST", rows[i][0], GRPC, "trailers");
+        strbuf_add(&f.x.request.body, SPAN("\0\0\0\0\0"));
+        rpc_call_begin(&server, &(struct rpc_caller){.role = RPC_ROLE_ANYONE}, &f.x);
+        assert_memory_equal(f.trailers.data, rows[i][1], strlen(rows[i][1]));
+        fake_done(&f);
+    }
+    failed_read_clear();
+}
+
 int main(void)
 {
-    struct CMUnitTest tests[COUNT_OF(cases) + 6];
+    struct CMUnitTest tests[COUNT_OF(cases) + 7];
     for (size_t i = 0; i < COUNT_OF(cases); i++)
         tests[i] = (struct CMUnitTest){.name = cases[i].name,
                                        .test_func = call_case_holds,
@@ -322,6 +348,7 @@ int main(void)
         cmocka_unit_test(a_stream_ends_when_its_client_goes),
         cmocka_unit_test(a_held_call_goes_on_when_it_may),
         cmocka_unit_test(a_withheld_answer_is_sent_when_it_may),
+        cmocka_unit_test(a_failed_read_replaces_an_answer),
         cmocka_unit_test(timeouts_parse),
     };
     memcpy(tests + COUNT_OF(cases), more, sizeof(more));
