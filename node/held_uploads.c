@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "base/sys/failed_read.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
@@ -126,6 +127,7 @@ int held_uploads_update(struct held_uploads *h, const struct statedb_view *view)
 {
     struct held_update u = {.held = h, .view = view};
     struct hashmap former = h->archives;
+    const uint64_t mark = failed_read_mark();
     int rc = 0;
 
     if (read_compliance_is_on(view) || read_grace(view).period_us > 0)
@@ -149,7 +151,11 @@ int held_uploads_update(struct held_uploads *h, const struct statedb_view *view)
         rc = held_read_removals(&u);
     held_free_archives(&former);
     strbuf_done(&u.names);
-    return rc < 0 ? rc : 0;
+    if (!failed_read_since(mark))
+        return rc < 0 ? rc : 0;
+    held_uploads_done(h); /* the next update must not continue after a missed message */
+    h->archives = h->ids = (struct hashmap){0};
+    return ERR_STORAGE;
 }
 
 bool held_uploads_has(const struct held_uploads *h, struct span id)

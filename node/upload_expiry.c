@@ -6,6 +6,7 @@
 #include <uv.h>
 
 #include "base/event/loop.h"
+#include "base/sys/failed_read.h"
 #include "base/sys/log.h"
 #include "base/util/cleanup.h"
 #include "base/util/container_of.h"
@@ -37,6 +38,7 @@ struct upload_expiry {
     uint64_t ended_ms;   /* of the last round; 0: none yet */
     uint64_t erasure;    /* read_upload_erasure() when it began */
     uint64_t skipped_us; /* upload_expiry_skipped_us() then */
+    uint64_t read_mark;  /* failed_read_mark() of the working thread when it began */
     bool is_working;
     bool is_for_unarchived;    /* before_us applies only to the files of no archived message */
     void (*closed)(void *arg); /* set while closing */
@@ -63,7 +65,8 @@ static bool upload_expiry_is_kept(struct span id, void *arg)
     const struct upload_expiry *f = arg;
     const struct statedb_view *view = replica_view(f->config.replica);
     return held_uploads_has(&f->held, id) || read_compliance_file(view, id, NULL) != 0 ||
-           (f->is_for_unarchived && upload_expiry_follows_message(view, id));
+           (f->is_for_unarchived && upload_expiry_follows_message(view, id)) ||
+           failed_read_since(f->read_mark);
 }
 
 static bool upload_expiry_is_erased(struct span id, void *arg)
@@ -75,6 +78,7 @@ static bool upload_expiry_is_erased(struct span id, void *arg)
 static void upload_expiry_work(uv_work_t *work)
 {
     struct upload_expiry *f = CONTAINER_OF(work, struct upload_expiry, work);
+    f->read_mark = failed_read_mark();
     const bool may_delete = (f->before_us || f->erasure) &&
                             held_uploads_update(&f->held, replica_view(f->config.replica)) == 0;
     const struct file_sweep_expiry expiry = {
@@ -128,7 +132,7 @@ static void upload_expiry_due(struct wheel_timer *timer, void *arg)
 {
     struct upload_expiry *f = arg;
     struct cluster_settings settings;
-    const uint64_t now_us = f->config.now_us();
+    const uint64_t now_us = f->config.now_us(), mark = failed_read_mark();
     (void)timer;
     if (!upload_expiry_is_due(f) ||
         cluster_settings_load(&settings, replica_view(f->config.replica)) < 0) {
@@ -144,6 +148,8 @@ static void upload_expiry_due(struct wheel_timer *timer, void *arg)
                                                            : settings.upload_keep_days));
     f->drafts_before_us = now_us > UTC_TIME_DAY_US ? now_us - UTC_TIME_DAY_US : 0;
     f->erasure = read_upload_erasure(replica_view(f->config.replica));
+    if (failed_read_since(mark)) /* a grace period may have been missed */
+        f->before_us = f->erasure = 0;
     f->is_working = true;
     (void)uv_queue_work(loop_uv(f->config.loop), &f->work, upload_expiry_work,
                         upload_expiry_worked);

@@ -252,7 +252,7 @@ bool access_caller_new_session(const struct statedb_view *view,
         claims.data[claims.size - 1] = ACCESS_SSO_MARK[0];
     strbuf_printf(&claims, "%" PRIu64 ".", login->expires_us);
     base64_encode(&claims, login->user);
-    if (login->sso.subject[0] && read_node_has_level(view, LEVEL_LOGIN_RULES))
+    if (login->sso.subject[0] && !read_node_lacks_level(view, LEVEL_LOGIN_RULES))
         strbuf_printf(&claims, ".%s.%s", login->sso.session, login->sso.subject);
     if (!access_caller_sign(view, login->user, login->factor_index, strbuf_span(&claims),
                             digits))

@@ -5,6 +5,7 @@
 
 #include "admin/compliance/export_mail.h"
 #include "admin/compliance/export_upload.h"
+#include "base/sys/failed_read.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
@@ -197,7 +198,7 @@ int export_run(struct export_run *run)
 {
     CLEANUP(mem_release) struct export_state *s = mem_zeroed(1, sizeof(*s));
     CLEANUP(strbuf_done) struct strbuf comments = {0};
-    const uint64_t began_us = wallclock_us();
+    const uint64_t began_us = wallclock_us(), mark = failed_read_mark();
 
     s->run = run;
     export_file_init(&s->file, run->socket, run->services->node->data_dir,
@@ -214,6 +215,7 @@ int export_run(struct export_run *run)
         (void)export_file_check(&s->file,
                                 export_groups_each(&s->uploads, export_write_upload, s));
     export_describe(run, began_us, &comments);
+    (void)export_file_check(&s->file, failed_read_since(mark) ? ERR_STORAGE : 0);
     export_file_finish(&s->file, strbuf_span(&comments));
     memcpy(run->manifest_hash, s->file.hash, sizeof(run->manifest_hash));
 

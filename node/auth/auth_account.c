@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/auth/auth_account.h"
 
+#include "base/sys/failed_read.h"
+#include "base/util/err.h"
 #include "cluster/services/directory/directory_appuser.h"
 #include "cluster/services/directory/directory_user.h"
 #include "cluster/services/grant/grant.h"
@@ -23,6 +25,7 @@ static int account_of_user(const struct statedb_view *view, const Admin__EndUser
                            struct auth_account *ret_account)
 {
     READ_OWNED Store__UserRow *row = NULL;
+    const uint64_t mark = failed_read_mark();
     const int rc = read_user(view, span_text(user->address), &row);
     if (rc <= 0)
         return rc;
@@ -38,6 +41,8 @@ static int account_of_user(const struct statedb_view *view, const Admin__EndUser
         .is_im_enabled = user->home_cluster && user->im_enabled,
         .uses_ldap =
             user->ldap_directory[0] && ldap_auth_is_enabled(view, user->ldap_directory)};
+    if (failed_read_since(mark)) /* a former local password would replace the LDAP bind */
+        return ERR_STORAGE;
     for (size_t i = 0; !ret_account->uses_ldap && i < row->n_verifiers; i++)
         account_add_verifier(ret_account, row->verifiers[i]);
     return 1;

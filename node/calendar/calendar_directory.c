@@ -3,6 +3,7 @@
 
 #include <strings.h>
 
+#include "base/sys/failed_read.h"
 #include "base/sys/log.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
@@ -151,6 +152,7 @@ void calendar_directory_sync(struct calendar_context *context, bool is_urgent)
 
     if (!is_urgent && begun_ms < context->next_scan_ms)
         return;
+    const uint64_t mark = failed_read_mark();
     const uint64_t server_version = object_store_version(view, &kinds_calendar_server);
     const uint64_t user_version = object_store_version(view, &kinds_directory_user);
     if (server_version == context->server_version &&
@@ -158,7 +160,9 @@ void calendar_directory_sync(struct calendar_context *context, bool is_urgent)
          (user_version == context->user_version && !context->has_nodes_changed)))
         return;
     context->has_nodes_changed = false;
-    const int rc = calendar_load(context, view);
+    int rc = calendar_load(context, view);
+    if (failed_read_since(mark))
+        rc = ERR_STORAGE;
     context->server_version = rc < 0 ? 0 : server_version;
     context->user_version = user_version;
     context->next_scan_ms = begun_ms + (monoclock_ms() - begun_ms) * CALENDAR_SCAN_PAUSE_FACTOR;

@@ -4,6 +4,7 @@
 #include "base/event/loop.h"
 #include "base/event/wakeup.h"
 #include "base/sys/entropy.h"
+#include "base/sys/failed_read.h"
 #include "base/sys/metric.h"
 #include "base/util/cleanup.h"
 #include "base/util/container_of.h"
@@ -168,11 +169,15 @@ static struct federation_route *sender_route_to_watch(void *arg, struct federati
     return sender_route(arg, pair, &error);
 }
 
-static void sender_take_item(struct federation_outbox *o, const Store__PeerOutboxRow *row)
+/* Returns false if the item must wait, because its route cannot be read. */
+static bool sender_take_item(struct federation_outbox *o, const Store__PeerOutboxRow *row)
 {
     Peering__Item *item = row->item;
     const char *error = NULL;
+    const uint64_t mark = failed_read_mark();
     struct federation_route *route = sender_route(o, federation_render_pair(item), &error);
+    if (!route && failed_read_since(mark))
+        return false;
 
     o->position = item->position;
     metric_add(o->owner.context->bounced, !route);
@@ -185,6 +190,7 @@ static void sender_take_item(struct federation_outbox *o, const Store__PeerOutbo
             STORE__SUBSCRIBE_KIND__SUBSCRIBE_GRANT) /* XEP-0163, 4.3.4 */
         federation_pep_granted(&o->pep, span_text(item->subscription->from),
                                span_text(item->subscription->to));
+    return true;
 }
 
 static void sender_read_queue(struct federation_outbox *o)
@@ -204,7 +210,8 @@ static void sender_read_queue(struct federation_outbox *o)
         count = 0;
         READ_EACH (read_peer_outbox, it, c->view, ROUTING_FEDERATION,
                    MAX(o->position, queue->trimmed), &arena, NULL) {
-            sender_take_item(o, it.row);
+            if (!sender_take_item(o, it.row))
+                return;
             if (++count == SENDER_READ_MAX)
                 break;
         }

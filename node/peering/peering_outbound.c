@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/peering/peering_outbound.h"
 
+#include "base/sys/failed_read.h"
 #include "base/util/cleanup.h"
 #include "base/util/mem.h"
 #include "cluster/services/peering/peer_user.h"
@@ -41,7 +42,10 @@ static uint64_t outbound_queued(struct peering_outbound *o)
     const uint64_t applied = replica_applied(im_replica(o->context->im));
 
     if (applied != o->read_at) {
+        const uint64_t mark = failed_read_mark();
         const Store__PeerQueueRow *queue = read_peer_queue(o->context->view, o->peer, &arena);
+        if (failed_read_since(mark))
+            return o->queued;
         o->read_at = applied;
         o->queued = queue ? queue->last : 0;
     }
@@ -254,6 +258,7 @@ static Peering__Item *outbound_make_item(const struct outbound_transient *t,
 /* ---- Frames ----------------------------------------------------------------------------- */
 
 struct outbound_filling {
+    uint64_t read_mark;
     struct peering_outbound *outbound;
     Peering__Frame *frame;
     struct arena *arena;
@@ -326,6 +331,8 @@ static bool outbound_take_durable(struct outbound_filling *f, const Store__PeerO
         peer_user_describe(f->outbound->context->view, page->entries[i], f->arena);
     if (f->has_features && item->body_case == PEERING__ITEM__BODY_ROOM_UPDATE)
         outbound_describe_room(f->outbound->context, item->room_update, f->arena);
+    if (failed_read_since(f->read_mark)) /* the peer would keep the incomplete item */
+        return false;
     if (!f->is_current && !peering_item_downgrade(item))
         item->body_case = PEERING__ITEM__BODY__NOT_SET; /* the peer skips its position */
     if (row->is_bulk ||
@@ -344,7 +351,8 @@ static bool outbound_take_durable(struct outbound_filling *f, const Store__PeerO
 void peering_outbound_fill(struct peering_outbound *o, Peering__Frame *frame,
                            struct arena *arena)
 {
-    struct outbound_filling f = {.outbound = o, .frame = frame, .arena = arena};
+    struct outbound_filling f = {
+        .outbound = o, .frame = frame, .arena = arena, .read_mark = failed_read_mark()};
     const bool has_durable = outbound_queued(o) > o->sent;
 
     o->bulk_size = o->bulk_count = 0;
@@ -359,5 +367,6 @@ void peering_outbound_fill(struct peering_outbound *o, Peering__Frame *frame,
         READ_EACH (read_peer_outbox, it, o->context->view, o->peer, o->sent, arena, NULL)
             if (!outbound_take_durable(&f, it.row, it.size))
                 break;
-    outbound_take_transient(&f, UINT64_MAX);
+    if (!failed_read_since(f.read_mark)) /* they must not overtake a durable item */
+        outbound_take_transient(&f, UINT64_MAX);
 }

@@ -2,6 +2,7 @@
 #include "node/push/push_service.h"
 
 #include "base/event/loop.h"
+#include "base/sys/failed_read.h"
 #include "base/sys/metric.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
@@ -65,12 +66,13 @@ static const struct statedb_view *notify_view(const struct push_service *s)
 
 static bool notify_is_on(struct push_service *s)
 {
+    const uint64_t mark = failed_read_mark();
     const uint64_t version = object_store_version(notify_view(s), &kinds_push_settings);
 
     if (version != s->settings_version) {
         arena_done(&s->arena);
         s->settings = push_device_settings(notify_view(s), &s->arena);
-        s->settings_version = version;
+        s->settings_version = failed_read_since(mark) ? UINT64_MAX : version;
         push_trigger_set_push(&s->worker->unreached, version && s->settings->enabled);
     }
     return version && s->settings->enabled && !s->is_closed && s->worker->unreached.is_leading;

@@ -53,6 +53,12 @@ bool read_node_has_level(const struct statedb_view *view, uint32_t level)
     return read_node_level(view, &lowest) == 0 && lowest >= level;
 }
 
+bool read_node_lacks_level(const struct statedb_view *view, uint32_t level)
+{
+    uint32_t lowest = 0;
+    return read_node_level(view, &lowest) == 0 && lowest < level;
+}
+
 int read_node_authority(const struct statedb_view *view, Store__AuthorityRow **ret_row)
 {
     CLEANUP(strbuf_done) struct strbuf key = {0};

@@ -41,3 +41,6 @@ int read_node_token(const struct statedb_view *view, struct span hash,
 int read_node_level(const struct statedb_view *view, uint32_t *ret_level);
 /* Whether every node applies commands of this level. False if the table cannot be read. */
 bool read_node_has_level(const struct statedb_view *view, uint32_t level);
+/* Its opposite, but also false after a failed read. A protection is off only if this is true.
+ */
+bool read_node_lacks_level(const struct statedb_view *view, uint32_t level);

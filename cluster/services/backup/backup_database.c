@@ -9,6 +9,7 @@
 #include "base/event/completion.h"
 #include "base/sys/dir_tree.h"
 #include "base/sys/entropy.h"
+#include "base/sys/failed_read.h"
 #include "base/sys/faults.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
@@ -342,7 +343,11 @@ int backup_database_send(struct backup_work *w)
     int rc = database_open(&d);
     if (rc < 0)
         return rc;
+    const uint64_t mark = failed_read_mark();
     database_describe(&d);
+    if (failed_read_since(mark))
+        return target_fail(&w->target, ERR_STORAGE, "presencectl cluster status",
+                           FAILED_READ_TEXT);
     rc = database_send_files(&d);
     return rc < 0 ? rc : database_send_manifest(&d);
 }

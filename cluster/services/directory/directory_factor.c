@@ -12,7 +12,7 @@ bool directory_factor_is_required(const struct statedb_view *view)
 
     cluster_settings_get(&settings, view);
     return settings.admin_requires_second_factor &&
-           read_node_has_level(view, LEVEL_SECOND_FACTOR);
+           !read_node_lacks_level(view, LEVEL_SECOND_FACTOR);
 }
 
 bool directory_factor_is_needed(const struct statedb_view *view, struct span user)

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/event/rwlock.h"
+#include "base/sys/failed_read.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "base/util/container_of.h"
@@ -238,6 +239,7 @@ static int index_catch_up(struct directory_index *index)
 {
     CLEANUP(arena_done) struct arena arena = {0};
     struct index_reading reading = {.index = index};
+    const uint64_t mark = failed_read_mark();
     struct span name;
     int rc = 0;
 
@@ -262,6 +264,8 @@ static int index_catch_up(struct directory_index *index)
         index_publish_census(index);
     hashmap_done(&changes);
     arena_done(&reading.arena);
+    if (failed_read_since(mark))
+        rc = ERR_STORAGE;
     if (rc < 0 || reading.rc < 0)
         index_note_void(&index->observer);
     return rc < 0 ? rc : reading.rc;

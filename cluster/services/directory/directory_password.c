@@ -17,11 +17,10 @@ void directory_password_settings(const struct statedb_view *view, const char *ad
                                  struct cluster_settings *ret_settings)
 {
     READ_OWNED Store__UserRow *account = NULL;
-    bool is_privileged = !address;
+    const int rc = address ? read_user(view, span_text(address), &account) : 0;
+    const bool is_privileged = !address || rc < 0 || (rc == 1 && account->role[0]);
 
     cluster_settings_get(ret_settings, view);
-    if (address && read_user(view, span_text(address), &account) == 1)
-        is_privileged = account->role[0];
     if (is_privileged &&
         ret_settings->password_admin_length_min > ret_settings->password_length_min)
         ret_settings->password_length_min = ret_settings->password_admin_length_min;

@@ -4,6 +4,7 @@
 #include <uv.h>
 
 #include "base/net/cidr.h"
+#include "base/sys/failed_read.h"
 #include "base/sys/log.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
@@ -51,9 +52,16 @@ bool edge_policy_accept(const struct statedb_view *view, bool is_http,
                         struct sockaddr_storage *peer)
 {
     CLEANUP(arena_done) struct arena arena = {0};
-    if (object_store_version(view, &kinds_sso_edge) == 0)
+    const uint64_t mark = failed_read_mark();
+    const edge_config *config =
+        object_store_version(view, &kinds_sso_edge) ? edge_policy_read(view, &arena) : NULL;
+    if (failed_read_since(mark)) {
+        proxy_header_set_flags(peer, EDGE_OUTSIDE | EDGE_DISABLED | EDGE_NO_PASSWORD |
+                                         EDGE_NO_FORM | EDGE_NO_TOKEN | EDGE_NO_REFRESH);
         return false;
-    const edge_config *config = edge_policy_read(view, &arena);
+    }
+    if (!config)
+        return false;
     const bool is_edge = edge_is_listed(config->proxies, config->n_proxies, peer);
     if (!is_edge && !edge_is_listed(config->load_balancers, config->n_load_balancers, peer))
         return false;

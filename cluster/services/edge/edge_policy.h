@@ -35,7 +35,8 @@ static inline bool edge_policy_has(const struct sockaddr_storage *peer, enum edg
 const Admin__RemoteAccess *edge_policy_read(const struct statedb_view *view,
                                             struct arena *arena);
 
-/* Sets the flags of a new connection. Returns whether a PROXY header must follow. */
+/* Sets the flags of a new connection. Returns whether a PROXY header must follow. If the store
+ * cannot be read, the connection counts as from outside, with remote access disabled. */
 bool edge_policy_accept(const struct statedb_view *view, bool is_http,
                         struct sockaddr_storage *peer);
 

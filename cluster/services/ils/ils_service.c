@@ -2,6 +2,7 @@
 #include "cluster/services/ils/ils_service.h"
 
 #include "base/net/egress.h"
+#include "base/sys/failed_read.h"
 #include "base/sys/log.h"
 #include "base/sys/metric.h"
 #include "base/util/cleanup.h"
@@ -123,14 +124,22 @@ static uint64_t ils_service_link_digest(const Peering__IlsCluster *own)
 static void ils_service_follow_store(struct ils_service *s)
 {
     const struct statedb_view *view = replica_view(s->services->replica);
+    const uint64_t mark = failed_read_mark();
     const uint64_t config_version = object_store_version(view, &kinds_ils_config);
     const uint64_t clusters_version = object_store_version(view, &kinds_ils_cluster);
     size_t counts[ILS_STATUS_COUNT] = {0};
 
     if (config_version == s->config_version && clusters_version == s->clusters_version)
         return;
+    struct arena arena = {0};
+    const struct ils_network network = ils_store_read(view, &arena);
+    if (failed_read_since(mark)) { /* it would look as if this cluster had left the network */
+        arena_wipe(&arena);
+        return;
+    }
     arena_wipe(&s->arena);
-    s->network = ils_store_read(view, &s->arena);
+    s->arena = arena;
+    s->network = network;
     const uint64_t link_digest = ils_service_link_digest(s->network.own);
     if (config_version != s->config_version) {
         ils_server_disconnect(s->server);

@@ -5,6 +5,7 @@
 
 #include "base/event/loop.h"
 #include "base/event/pool.h"
+#include "base/sys/failed_read.h"
 #include "base/sys/monoclock.h"
 #include "base/util/backoff.h"
 #include "base/util/cleanup.h"
@@ -71,7 +72,7 @@ static bool rotation_read_issuer(const struct statedb_view *view, struct rotatio
     CLEANUP(arena_done) struct arena arena = {0};
     const struct span id = restore_record_deployment_id(view, &arena);
     char digits[2 * ROTATION_UUID_BYTES] = "";
-    if (id.size == 0)
+    if (id.size == 0 || failed_read_is_noted())
         return false;
     (void)hex_write(span_first(id, ROTATION_UUID_BYTES), digits);
     (void)snprintf(job->issuer, sizeof(job->issuer), "%.8s-%.4s-%.4s-%.4s-%.12s", digits,

@@ -7,6 +7,8 @@
 struct arena;
 struct statedb_view;
 
-/* NULL if none is set. It has its password, so the caller wipes the arena. */
+/* NULL if none is set. It has its password, so the caller wipes the arena. After a
+ * failed read it is a proxy that cannot be reached, so that no request bypasses the real one.
+ */
 const Admin__OutboundProxy *outbound_proxy_read(const struct statedb_view *view,
                                                 struct arena *arena);

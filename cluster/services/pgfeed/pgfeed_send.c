@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "base/sys/failed_read.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "base/util/container_of.h"
@@ -191,6 +192,7 @@ static bool send_store(struct send_batch *b, const struct send_source *source,
                        struct send_cursor cursor)
 {
     struct pgfeed_send *s = b->send;
+    const uint64_t mark = failed_read_mark();
 
     if (!send_fill(b, (struct read_compliance_range){s->position, source->last, SIZE_MAX}))
         return false;
@@ -199,7 +201,11 @@ static bool send_store(struct send_batch *b, const struct send_source *source,
         s->has_more = true;
         return moved == 0 && pgfeed_conn_run(&s->conn, "cannot roll back", "ROLLBACK");
     }
-    if (!send_rooms(b) || !pgfeed_conn_run(&s->conn, "cannot commit", "COMMIT"))
+    if (!send_rooms(b))
+        return false;
+    if (failed_read_since(mark)) /* of a node's or a room's row */
+        return send_read_failed(s, ERR_STORAGE);
+    if (!pgfeed_conn_run(&s->conn, "cannot commit", "COMMIT"))
         return false;
     s->sent_count += b->count;
     s->position = b->count ? b->end.position : s->position;

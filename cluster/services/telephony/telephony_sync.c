@@ -5,6 +5,7 @@
 
 #include "base/event/loop.h"
 #include "base/net/egress.h"
+#include "base/sys/failed_read.h"
 #include "base/sys/log.h"
 #include "base/sys/metric.h"
 #include "base/sys/monoclock.h"
@@ -215,7 +216,7 @@ static bool keysync_send_profile(struct keysync *sync, const Admin__TelephonyClu
     const struct span id = restore_record_deployment_id(view, arena);
     if (service_profile_default(view, arena, &profile) < 0 ||
         service_profile_section(view, profile, kinds_telephony_sections, arena, &servers) < 0 ||
-        id.size == 0)
+        id.size == 0 || failed_read_is_noted())
         return false;
     xml_builder_leaf_span(&arguments, "name", hex_write(id, arena_zeroed(arena, 2 * id.size)));
     for (size_t i = 0; i < servers.count; i++)

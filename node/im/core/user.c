@@ -68,10 +68,10 @@ int user_refresh_contact(struct user *u, struct span contact)
     if (!u->is_loaded)
         return 0;
     const int rc = read_roster_item(im_view(u->worker->im), user_name(u), contact, &row);
-    if (rc < 0)
-        return rc;
-    user_set_contact(u, contact, row);
-    return 0;
+    u->has_failed_read |= rc < 0;
+    if (rc >= 0)
+        user_set_contact(u, contact, row);
+    return rc < 0 ? rc : 0;
 }
 
 int user_refresh_blocks(struct user *u)
@@ -93,7 +93,7 @@ int user_refresh_blocks(struct user *u)
         }
         free(hashmap_set(&u->blocks, it.address, mem_text(it.address.ptr, it.address.size)));
     }
-    u->has_failed_read = rc < 0;
+    u->has_failed_read |= rc < 0;
     return rc;
 }
 
@@ -105,6 +105,7 @@ int user_refresh(struct user *u)
     contact_table_done(&u->roster);
     const int rc =
         read_roster_subscriptions(im_view(u->worker->im), user_name(u), user_load_contact, u);
+    u->has_failed_read = rc < 0;
     const int blocks_rc = user_refresh_blocks(u);
     return rc < 0 ? rc : blocks_rc;
 }

@@ -61,7 +61,7 @@ struct user {
     struct message reap;
     struct user *evict_next; /* in the worker's cache eviction list */
     bool is_reaping, is_loaded, is_evicting;
-    bool has_failed_read;   /* `blocks` and `privacy` may be incomplete */
+    bool has_failed_read;   /* `roster`, `blocks` or `privacy` may be wrong */
     bool is_occupied;       /* `published` also applies to the sessions (occupation.h) */
     bool is_overridden;     /* and also to those with DND */
     uint64_t occupied_ms;   /* loop time of the last change of that */

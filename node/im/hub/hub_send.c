@@ -46,7 +46,7 @@ static bool hub_send_is_hidden(struct im_worker *w, const struct packet *p)
     READ_OWNED Store__UserRow *account = NULL;
     READ_OWNED Store__RosterRow *row = NULL;
 
-    if (span_equal(from, to) || read_user(im_view(w->im), to, &account) != 1)
+    if (span_equal(from, to) || read_user(im_view(w->im), to, &account) == 0)
         return false;
     if (read_roster_item(im_view(w->im), to, from, &row) != 1)
         return true;

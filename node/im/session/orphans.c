@@ -9,6 +9,7 @@
 #include "base/util/err.h"
 #include "node/im/core/im_commit.h"
 #include "node/im/core/im_worker.h"
+#include "node/im/sync/feed_reread.h"
 #include "node/im/sync/session_mirror.h"
 #include "replication/raft/command.h"
 #include "replication/read/read.h"
@@ -154,6 +155,7 @@ static void orphans_due(struct wheel_timer *t, void *arg)
 {
     (void)t;
     struct orphans *o = arg;
+    feed_reread(o->worker);
     session_mirror_sweep(o->worker, false);
     if (o->worker->index == 0 && !o->is_proposing)
         orphans_next(o);

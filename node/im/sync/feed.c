@@ -73,15 +73,16 @@ void feed_load_settings(struct im_worker *w)
 void feed_load_nodes(struct im_worker *w)
 {
     const struct im_config *config = &w->im->config;
-    w->other_node_count = 0;
+    uint32_t count = 0, level = 0;
+    int rc = 0;
     if (config->post)
-        READ_EACH (read_node_table, it, im_view(w->im), NULL)
-            w->other_node_count += !it.row->is_removed &&
-                                   it.row->role == STORE__NODE_ROLE__NODE_FULL &&
-                                   it.row->node_id != config->node_id;
-    w->is_alone = w->other_node_count == 0;
-    uint32_t level = 0;
-    (void)read_node_level(im_view(w->im), &level);
+        READ_EACH (read_node_table, it, im_view(w->im), &rc)
+            count += !it.row->is_removed && it.row->role == STORE__NODE_ROLE__NODE_FULL &&
+                     it.row->node_id != config->node_id;
+    if (rc < 0 || read_node_level(im_view(w->im), &level) < 0)
+        return; /* until feed_reread() */
+    w->other_node_count = count;
+    w->is_alone = count == 0;
     w->has_spool = config->spool && level >= LEVEL_SPOOL;
     w->has_level_2 = level >= LEVEL_SAFE_COUNTS;
     w->has_level_3 = level >= LEVEL_TRANSIENT_MARKS;

@@ -24,6 +24,7 @@ struct feed {
     bool is_turn_asked, is_following, wants_all;
     uint64_t position;      /* rows up to this index are processed */
     uint64_t counted_index; /* the last entry that roster_version.h has counted */
+    uint64_t read_mark;     /* failed_read_mark() at the last feed_reread() */
     bool has_bulk_row;      /* a NAMES or CONTACT_GROUP row follows its ROSTER rows */
 };
 

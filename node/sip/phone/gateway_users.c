@@ -285,9 +285,9 @@ static void gateway_users_tick(void *state)
     struct gateway_users *g = state;
     const struct statedb_view *view = replica_view(g->context->replica);
     const uint64_t now_ms = loop_now_ms(g->context->loop);
-    const uint64_t gateway_version = object_store_version(view, &kinds_phone_gateway);
-    const uint64_t user_version = object_store_version(view, &kinds_directory_user) +
-                                  object_store_version(view, &kinds_phone_line);
+    const uint64_t gateway_version = object_store_cache_version(view, &kinds_phone_gateway);
+    const uint64_t user_version = object_store_cache_version(view, &kinds_directory_user) +
+                                  object_store_cache_version(view, &kinds_phone_line);
     const bool retries =
         gateway_version != g->gateway_version || now_ms - g->retried_ms >= GATEWAY_RETRY_MS;
 

@@ -94,10 +94,11 @@ static uint64_t watch_rest_until(uint64_t started_ms)
 static void watch_look(struct line_watch *watch)
 {
     const struct statedb_view *view = replica_view(watch->context->replica);
-    const uint64_t state_version = 1 + object_store_version(view, &kinds_phone_line_state);
-    const uint64_t config_version = 1 + object_store_version(view, &kinds_phone_line) +
-                                    object_store_version(view, &kinds_directory_user) +
-                                    object_store_version(view, &kinds_phone_trunk);
+    const uint64_t state_version =
+        1 + object_store_cache_version(view, &kinds_phone_line_state);
+    const uint64_t config_version = 1 + object_store_cache_version(view, &kinds_phone_line) +
+                                    object_store_cache_version(view, &kinds_directory_user) +
+                                    object_store_cache_version(view, &kinds_phone_trunk);
     uint64_t now_ms = monoclock_ms(), wait_ms = 1000; /* for expiry */
 
     if (state_version != watch->state_version ||

@@ -116,9 +116,9 @@ static void list_read_roster(struct sip_subscription *s)
     struct member_list *list = s->detail;
     struct roster_walk walk = {s, list->members};
     list->members = (struct hashmap){0};
-    list->is_stale = false;
-    (void)read_roster_subscriptions(replica_view(s->notifier->context->replica),
-                                    s->watcher.subscriber, list_take_contact, &walk);
+    const int rc = read_roster_subscriptions(replica_view(s->notifier->context->replica),
+                                             s->watcher.subscriber, list_take_contact, &walk);
+    list->is_stale = rc < 0;
     list->needs_full = list->needs_full || hashmap_count(&walk.former) > 0;
     list_free_members(&walk.former);
     sip_subscription_set_load(s, 1 + (uint32_t)hashmap_count(&list->members));

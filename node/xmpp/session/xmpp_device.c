@@ -16,9 +16,10 @@ enum { DEVICE_LOOK_MS = 3600 * 1000 }; /* the wall clock may jump */
 bool xmpp_device_may_resume(const struct xmpp_session *f, struct span session_id)
 {
     READ_OWNED Store__SessionRow *row = NULL;
+    const int rc = read_session(im_view(f->im), session_id, &row);
     /* The answer for a session that has ended tells the client what has arrived. */
-    return read_session(im_view(f->im), session_id, &row) != 1 || row->ended_us ||
-           row->device_password == f->login.device_password;
+    return rc == 0 ||
+           (rc == 1 && (row->ended_us || row->device_password == f->login.device_password));
 }
 
 /* The time until the stream must end: 0 for now, UINT64_MAX for never. */

@@ -1,12 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Retention with a real store: messages older than archive.days are deleted, and no others. */
+#include "base/sys/failed_read.h"
 #include "base/sys/monoclock.h"
 #include "cluster/transfer/file_store.h"
+#include "node/held_uploads.h"
 #include "node/retention.h"
 #include "node/upload_expiry.h"
 #include "replication/raft/command.h"
 #include "replication/read/read_archive.h"
 #include "replication/read/read_compliance.h"
+#include "tests/support/failing_reads.h"
 #include "tests/support/imworld.h"
 
 #define DAY_US (UINT64_C(86400) * 1000000)
@@ -314,6 +317,13 @@ static void a_hold_and_compliance_records_keep_files(void **state)
     imworld_set(&world, READ_COMPLIANCE_SETTING, "");
     share_file('3', "alice@" IMWORLD_DOMAIN);
     set_policy(STORE__ARCHIVE_POLICY__KIND__HOLD, 0);
+    FAILING_READS_EACH (nth) {
+        struct held_uploads held = {0};
+        if (held_uploads_update(&held, replica_view(world.replica)) == 0)
+            assert_int_equal(hashmap_count(&held.ids), 1);
+        held_uploads_done(&held);
+    }
+    failed_read_clear();
     const struct upload_expiry_config config = {.loop = world.loops[0],
                                                 .replica = world.replica,
                                                 .node = "n1",

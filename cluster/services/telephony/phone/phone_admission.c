@@ -120,7 +120,7 @@ static void admission_refresh(struct phone_admission *a)
     if (index == a->index && !is_spent)
         return;
     for (size_t i = 0; i < COUNT_OF(kinds); i++)
-        version += object_store_version(view, kinds[i]);
+        version += object_store_cache_version(view, kinds[i]);
     if (version != a->version || is_spent) {
         admission_unload(a);
         admission_load(a, view);

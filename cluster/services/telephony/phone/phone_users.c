@@ -72,8 +72,8 @@ static void user_cache_validate(struct phone_users *users)
 
     if (index == users->index)
         return;
-    const uint64_t version = object_store_version(view, &kinds_directory_user) +
-                             object_store_version(view, &kinds_phone_line);
+    const uint64_t version = object_store_cache_version(view, &kinds_directory_user) +
+                             object_store_cache_version(view, &kinds_phone_line);
     if (version != users->version)
         user_cache_clear(users);
     users->index = index;
@@ -198,7 +198,7 @@ static void spelling_add(struct phone_users *users, const Admin__EndUser *user)
 /* Reads all users again after a change, but for at most a twentieth of the time. */
 static void spellings_refresh(struct phone_users *users, const struct statedb_view *view)
 {
-    const uint64_t version = object_store_version(view, &kinds_directory_user);
+    const uint64_t version = object_store_cache_version(view, &kinds_directory_user);
     const uint64_t start_ms = monoclock_ms();
 
     if (version == users->spelling_version || start_ms < users->spelling_due_ms)

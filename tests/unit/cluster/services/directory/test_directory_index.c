@@ -4,7 +4,10 @@
 #include "base/util/cleanup.h"
 #include "cluster/services/directory/directory_index.h"
 #include "cluster/services/directory/directory_user.h"
+#include "replication/raft/level.h"
+#include "replication/read/read_node.h"
 #include "replication/state/statedb_disk.h"
+#include "tests/support/failing_reads.h"
 #include "tests/support/store.h"
 
 static struct store store;
@@ -29,7 +32,8 @@ static int source_read(const struct statedb_view *view, struct span address,
         ret_user->entry->first_name = store_text(&store, "민수");
         ret_user->entry->middle_name = store_text(&store, "Alan Albert");
         ret_user->entry->home_number = store_text(&store, "(408) 555-0100");
-    } else if (rc == 1 && span_is(address, STORE_CAROL)) {
+    } else if (rc == 1 && span_is(address, STORE_CAROL) &&
+               read_node_has_level(view, LEVEL_OBJECTS)) { /* a read whose error is dropped */
         ret_user->entry->last_name = store_text(&store, carol_name);
     }
     return rc;
@@ -193,6 +197,23 @@ static void a_snapshot_replaces_all_users(void **state)
     assert_string_equal(found("carol"), "0");
 }
 
+static void a_failed_read_leaves_nothing_out_of_the_index(void **state)
+{
+    struct directory_index_query query = {.max = 10};
+    struct directory_index_result result;
+    (void)state;
+    carol_name = "Oakhurst";
+    directory_terms_want_text(query.clauses, SPAN("oak"), &store.arena);
+    FAILING_READS_EACH (nth) {
+        directory_index_invalidate(directory);
+        directory_index_refresh(directory);
+        if (directory_index_search(store_view(&store), &query, &store.arena, &result) == 0)
+            assert_int_equal(result.total, 1);
+    }
+    assert_string_equal(found("oak"), "1 carol");
+    carol_name = "";
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -202,6 +223,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(pages_keep_the_order, setup, teardown),
         cmocka_unit_test_setup_teardown(users_of_peers_are_sorted_by_term_too, setup, teardown),
         cmocka_unit_test_setup_teardown(only_changed_users_are_read_again, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_failed_read_leaves_nothing_out_of_the_index, setup,
+                                        teardown),
         cmocka_unit_test_setup_teardown(a_snapshot_replaces_all_users, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
