@@ -463,7 +463,8 @@ def an_interrupted_backup_sends_nothing_twice():
         (backup,) = listed(other, target, *PASSPHRASE)
         expect(backup["name"] == name and backup["node"] != runner.name, backup)
         expect(before.items() <= arrived().items() and len(arrived()) == len(files), "sent again")
-        other.ctl("cluster", "verify", target, *PASSPHRASE)
+        fails(other, ("cluster", "verify", target, *PASSPHRASE), "verified",
+              f"no answer from {runner.name}", code=DEGRADED)
 
 
 @case

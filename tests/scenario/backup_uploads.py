@@ -124,7 +124,8 @@ def a_scheduled_backup_that_lacks_files_is_no_success():
         made.wait_well()
         source = file_of(first, "target")
         source[0].mkdir()
-        first.ctl("backupschedule", "add", "nightly", "--target", *source, "--preferred-node", first.name)
+        first.ctl("backupschedule", "add", "nightly", "--target", *source,
+                  "--preferred-node", first.name)
         last.kill()
         first.insist("backup", "run")  # the cluster has had no upload yet
         before = status()
@@ -136,7 +137,8 @@ def a_scheduled_backup_that_lacks_files_is_no_success():
         expect(after["lastSuccessUs"] == before["lastSuccessUs"], "it is counted", after)
         expect(after["nextUs"] == before["nextUs"], "a retry would push out older backups", after)
         found = json.loads(first.ctl("check", "backup", "-o", "json", may_fail=True).stdout)
-        expect({one["state"] for one in found["findings"] if one["id"] == "backup.run"} == {"FAIL"}, found)
+        states = {one["state"] for one in found["findings"] if one["id"] == "backup.run"}
+        expect(states == {"FAIL"}, found)
         says(restore(fresh, source), 0, *words)
         expect_downloads(fresh, files)
 
