@@ -182,10 +182,11 @@ static bool pair_must_wait(const struct replicator *r)
         return false;
     if (r->pair.is_behind || !pair_has_replayed(r))
         return true;
-    return (r->history.generations.count > 0 ||
-            read_node_has_level(statedb_view(r->statedb), LEVEL_PAIR)) &&
-           read_node(statedb_view(r->statedb), pair_other_member(r), &row) == 1 &&
-           row->epoch > 0 && !row->is_removed;
+    if (r->history.generations.count == 0 &&
+        read_node_lacks_level(statedb_view(r->statedb), LEVEL_PAIR))
+        return false;
+    const int rc = read_node(statedb_view(r->statedb), pair_other_member(r), &row);
+    return rc < 0 || (rc == 1 && row->epoch > 0 && !row->is_removed);
 }
 
 /* ---- Handover ---------------------------------------------------------------------------- */
@@ -333,7 +334,8 @@ bool replicator_pair_is_excluded(const struct replicator *r, uint64_t node)
     if (members->count == 1 && members->members[0].id == r->config->node_id &&
         !consensus_are_members_committed(r->consensus))
         return true; /* the state does not have the takeover yet */
-    return read_node(statedb_view(r->statedb), node, &row) == 1 && row->takeover;
+    const int rc = read_node(statedb_view(r->statedb), node, &row);
+    return rc < 0 || (rc == 1 && row->takeover);
 }
 
 /* ---- A leader that was set back ---------------------------------------------------------- */

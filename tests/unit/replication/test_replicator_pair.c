@@ -2,6 +2,7 @@
 /* The handover of a vote and the takeover, on two replicators. */
 #include "replication/read/read.h"
 #include "replication/replicator_core.h"
+#include "tests/support/failing_reads.h"
 #include "tests/support/replicatorworld.h"
 
 enum { ELECTION_MS = 3000 };
@@ -249,6 +250,21 @@ static void histories_are_compared_with_the_end_of_the_log(void **state)
             fail_msg("%s", rows[i].name);
 }
 
+static void a_failed_read_does_not_end_the_only_voters_wait(void **state)
+{
+    struct world *w = world_new(2);
+    struct node *voter = &w->nodes[0];
+    (void)state;
+    hand_over(&w->nodes[1]);
+    node_kill(&w->nodes[1]);
+    restart(voter);
+    FAILING_READS_EACH (nth) {
+        replicator_pair_turn(voter->replicator);
+        assert_int_equal(replicator_pair_wait(voter->replicator), PAIR_WAIT_PARTNER);
+    }
+    world_free(w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -259,6 +275,7 @@ int main(void)
         cmocka_unit_test(a_demotion_that_the_leader_loses_blocks_no_election),
         cmocka_unit_test(a_takeover_keeps_the_log_and_answers_open_proposals),
         cmocka_unit_test(a_late_answer_does_not_reach_the_partner),
+        cmocka_unit_test(a_failed_read_does_not_end_the_only_voters_wait),
         cmocka_unit_test(a_third_member_prevents_both),
         cmocka_unit_test(histories_are_compared_with_the_end_of_the_log),
     };
