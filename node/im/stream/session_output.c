@@ -381,12 +381,27 @@ static int session_output_is_obsolete(struct session *s, const struct outbound_q
     return was_early;
 }
 
+/* A push of an unreadable item would tell the client that the contact was removed. */
+static bool session_output_is_unreadable_push(const struct session *s,
+                                              const struct outbound_queue_item *item)
+{
+    READ_OWNED Store__RosterRow *row = NULL;
+    return item && item->contact &&
+           read_roster_item(im_view(s->worker->im), user_name(s->user),
+                            span_text(item->contact), &row) < 0;
+}
+
 /* Returns false if the queue must wait at an unreadable message: the client is about to be sent
  * to a node that has it. Without such a node the message is skipped, and stays in the inbox. */
 static bool session_output_skim(struct session *s)
 {
     for (;;) {
         struct outbound_queue_item *item = outbound_queue_candidate(&s->outbound);
+        if (session_output_is_unreadable_push(s, item)) {
+            /* The client logs in again, and asks for its roster with the former version. */
+            session_teardown_close_later(s, SESSION_END_CLOSED);
+            return false;
+        }
         const int rc = item ? session_output_is_obsolete(s, item) : 0;
         if (rc == 0 || (rc < 0 && statedb_damage_is_replaceable(im_view(s->worker->im))))
             return rc == 0;

@@ -5,6 +5,7 @@
 #include "base/sys/failed_read.h"
 #include "node/im/core/im_worker.h"
 #include "node/im/core/user.h"
+#include "node/im/stream/session_output.h"
 #include "node/im/sync/feed.h"
 #include "tests/support/failing_reads.h"
 #include "tests/support/imcluster.h"
@@ -82,6 +83,20 @@ static void a_message_that_follows_a_failed_read_is_delivered(void **state)
     assert_int_equal(count, 1);
 }
 
+static void an_unreadable_contact_is_not_pushed_as_removed(void **state)
+{
+    struct test *t = *state;
+    session_output_roster(t->a.session, SPAN(BOB), 1);
+    IMWORLD_UNTIL(t->a.w, imclient_times(&t->a, "R " BOB " both") > 0);
+    faults_confine();
+    assert_int_equal(faults_arm("statedb.read", 1, 0), 0);
+    session_output_roster(t->a.session, SPAN(BOB), 2);
+    session_output_pump(t->a.session);
+    faults_reset();
+    IMWORLD_UNTIL(t->a.w, t->a.is_ended);
+    assert_int_equal(imclient_times(&t->a, "R " BOB " removed"), 0);
+}
+
 #define CASE(name) cmocka_unit_test_setup_teardown(name, setup, imcluster_teardown)
 
 int main(void)
@@ -91,6 +106,7 @@ int main(void)
         CASE(a_contact_that_cannot_be_read_gets_no_presence),
         CASE(the_worker_keeps_what_it_knew_of_the_nodes),
         CASE(a_command_that_follows_a_failed_read_is_refused),
+        CASE(an_unreadable_contact_is_not_pushed_as_removed),
         CASE(a_message_that_follows_a_failed_read_is_delivered),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
