@@ -92,7 +92,8 @@ def authlib_confidential_client():
 
 def exported_keys():
     """The JWK set that a central cluster fetches."""
-    node().ctl("appuser", "add", "sync", "--role", "axl-read-only", "--password-stdin", stdin="a rather long one")
+    node().ctl("appuser", "add", "sync", "--role", "axl-read-only", "--password-stdin",
+               stdin="a rather long one")
     body = ("<s:Envelope xmlns:s='http://schemas.xmlsoap.org/soap/envelope/'><s:Body><getTokenKeys "
             "xmlns='http://www.cisco.com/AXL/API/14.0'/></s:Body></s:Envelope>")
     answer = tokens.http(node(), "POST", "/axl/", data=body, auth=("sync", "a rather long one"))

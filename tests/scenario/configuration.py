@@ -97,7 +97,8 @@ def curl_alone():
             "oauthClients",
             {"name": tokens.CLIENT_ID, "redirectUris": [tokens.REDIRECT_URI]},
         )
-        curl(telephony, "appUsers", {"name": "axl", "password": "a-rather-long-1", "roles": ["axl"]})
+        account = {"name": "axl", "password": "4-owls-fly-by-9", "roles": ["axl"]}
+        curl(telephony, "appUsers", account)
         wait_for("keys", lambda: curl(telephony, "oauth:listKeys")["keys"], 60)
         curl(
             central,
@@ -106,7 +107,7 @@ def curl_alone():
                 "name": "t1",
                 "address": telephony.address,
                 "axlUser": "axl",
-                "axlPassword": "a-rather-long-1",
+                "axlPassword": "4-owls-fly-by-9",
                 "caCertificate": ca,
             },
         )
@@ -185,14 +186,14 @@ def config_apply_alone():
         expect(
             not curl(site.telephony, "cluster")["isInitialised"], "a faulty file changed something"
         )
-        (node.folder / "axl.secret").write_text("a-rather-long-1\r\n")
+        (node.folder / "axl.secret").write_text("4-owls-fly-by-9\r\n")
         expect("+ telephony t1" in config(node, "diff", text, code=4), "diff lacks an addition")
         config(node, "apply", text)
         site.expect_working()
         expect("0 changes" in config(node, "diff", text), "a second run would change something")
         for cluster in (node, site.telephony):
             exported = cluster.ctl("config", "export").stdout
-            expect(MANAGER_PASSWORD not in exported and "a-rather-long-1" not in exported, exported)
+            expect(MANAGER_PASSWORD not in exported and "4-owls-fly-by-9" not in exported, exported)
             expect(
                 yaml.safe_load(exported)["ldap"][0]["bind_password"]["env"]
                 == "PRESENCED_LDAP_CORP_BIND_PASSWORD",
@@ -286,7 +287,7 @@ def faults_are_named_with_their_line():
 @case
 def settings_are_written_as_yaml_allows():
     text = """settings:
-      roster: {auto_accept: True}
+      presence: {show_offline_phones: True}
       xmpp: {reach: 4000, ping_after_idle: 9m}
       auth.trusted_networks: [192.0.2.0/24, 198.51.100.0/24]"""
     config(server(), "apply", text)
@@ -295,7 +296,7 @@ def settings_are_written_as_yaml_allows():
     expect(
         yaml.safe_load(server().ctl("config", "export").stdout)["settings"]
         == {
-            "roster.auto_accept": True,
+            "presence.show_offline_phones": True,
             "xmpp.recipients_per_second": 4000,
             "xmpp.ping_after_idle": "9m",
             "auth.trusted_networks": "192.0.2.0/24 198.51.100.0/24",

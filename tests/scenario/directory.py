@@ -91,7 +91,8 @@ def objects_are_validated_and_referenced():
 def secrets_stay_inside():
     n1, _, _ = nodes()
     says(run("appuser", "add", "crm", "--role", "axl"), USAGE, "--password-stdin")
-    says(run("appuser", "add", "crm", "--role", "axl", "--password-stdin", stdin="t0p owls fly by night\n"), OK)
+    says(run("appuser", "add", "crm", "--role", "axl", "--password-stdin",
+             stdin="t0p owls fly by night\n"), OK)
     shown = show("appuser", "crm")
     expect(shown["roles"] == ["axl"] and not shown["password"] and not shown["verifier"], shown)
     for path in [n1.log, *(n1.folder / "data").rglob("*.log")]:

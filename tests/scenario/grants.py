@@ -391,7 +391,9 @@ WAYS: dict[str, tuple[str, Callable[[Holder], None]]] = {
     "N": ("application user re-created", add_application_again),
     "O": (
         "application user's new password",
-        lambda h: admin("appuser", "update", h.application, "--password-stdin", stdin="new and rather long"),
+        lambda h: admin(
+            "appuser", "update", h.application, "--password-stdin", stdin="new and rather long"
+        ),
     ),
     "P": ("revoked and removed at t1", revoke_and_remove_at_t1),
     "Q": ("t1 removed", remove_telephony),

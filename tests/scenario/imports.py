@@ -410,7 +410,8 @@ def tables():
         for name in names:
             expect(can_sign_in(server(), name, "Owls,fly-1"), name)
     said = run("t1,other owls\nt9,4 owls fly\n", "--merge", name="users.csv")
-    expect("1 users created, 1 users existed" in said and can_sign_in(server(), "t1", "Owls,fly-1"), said)
+    expect("1 users created, 1 users existed" in said, said)
+    expect(can_sign_in(server(), "t1", "Owls,fly-1"), "the password has changed")
 
 
 if __name__ == "__main__":

@@ -438,7 +438,8 @@ def t23_users_of_two_subdomains_log_in_to_soap():
     leaf.ctl("sso", "update", "--provider", "corp")
     leaf.ctl("appuser", "add", "axl", "--role", "axl", "--password-stdin", stdin="a-rather-long-1")
     central.ctl("telephony", "add", "t1", "--address", leaf.address, "--axl-user", "axl",
-                "--axl-password-stdin", "--ca-certificate", leaf.pki / "ca.pem", stdin="a-rather-long-1")
+                "--axl-password-stdin", "--ca-certificate", leaf.pki / "ca.pem",
+                stdin="a-rather-long-1")
     for uri, other in zip(addresses.values(), reversed(addresses.values()), strict=True):
         login = Login(leaf)
         token = login.redeem(login.post(saml.answer(login, uri, attribute="mail")))
