@@ -220,8 +220,6 @@ static void guess_forgive(struct auth_penalty *g, struct span key, uint64_t now_
     pair->succeeded_ms = now_ms ? now_ms : 1;
 }
 
-/* A referral counts as a success of its own pair. The key of the address's count ends after the
- * NUL, and its `next_ms` is the end of the period. */
 /* How many unknown names an address has tried is kept under a key that no account has. Each of
  * the names is kept under that key too, so that it counts once. */
 static void guess_unknown_key(struct auth_penalty *g, const struct sockaddr_storage *peer,

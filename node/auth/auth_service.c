@@ -205,6 +205,8 @@ static struct auth_check *auth_check_new(struct auth_service *s,
     if (request->peer) {
         check->peer = *request->peer;
         check->request.peer = &check->peer;
+    } else if (request->xmpp_peer) {
+        check->peer = *request->xmpp_peer;
     }
     (void)hashmap_set(&s->checks, span_of(&check->number, sizeof(check->number)), check);
     return check;
