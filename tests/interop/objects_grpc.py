@@ -62,20 +62,26 @@ def user(method, **fields):
     return call("EndUserService", method, **fields)
 
 
+def create_user(name, role="admin", **values):
+    """A request without `fields` is ambiguous."""
+    return user("Create", role=role, name=name, object=values, fields=[*values] or ["title"])
+
+
 @case
 def create_applies_defaults_to_fields_not_named():
-    plain = user("Create", object={"name": "plain"})
+    expect(user("Create", object={"name": "plain"}) == CODE.INVALID_ARGUMENT)
+    plain = user("Create", object={"name": "plain"}, fields=["im_enabled"])
     expect(not plain.im_enabled and plain.address == "plain@im.test" and plain.uuid, plain)
     masked = user("Create", name="masked", object={"title": "x", "password": "4 owls fly"},
                   fields=["title", "password"])
     expect(masked.im_enabled and masked.title == "x" and not masked.password, masked)
-    expect(user("Create", name="MASKED") == CODE.ALREADY_EXISTS)
-    expect(user("Create", name="") == CODE.INVALID_ARGUMENT)
+    expect(create_user("MASKED") == CODE.ALREADY_EXISTS)
+    expect(create_user("") == CODE.INVALID_ARGUMENT)
 
 
 @case
 def update_changes_the_named_fields_and_checks_the_version():
-    first = user("Create", object={"name": "una", "title": "a", "department": "d"})
+    first = create_user("una", title="a", department="d")
     second = user("Update", name="una", object={"title": "b", "version": first.version},
                   fields=["title"])
     expect((second.title, second.department, second.uuid) == ("b", "d", first.uuid), second)
@@ -87,7 +93,7 @@ def update_changes_the_named_fields_and_checks_the_version():
 
 @case
 def concurrent_updates_lose_nothing():
-    user("Create", name="busy")
+    create_user("busy")
     fields = ("title", "department", "first_name", "last_name")
     with ThreadPoolExecutor(len(fields)) as pool:
         list(pool.map(lambda f: user("Update", name="busy", object={f: f}, fields=[f]), fields))
@@ -99,7 +105,7 @@ def concurrent_updates_lose_nothing():
 def lists_come_in_pages():
     names = [f"Template {n}" for n in range(5)]
     for name in names:
-        call("FeatureGroupTemplateService", "Create", name=name)
+        call("FeatureGroupTemplateService", "Create", name=name, fields=["description"])
     found, token = [], ""
     for _ in range(3):
         page = call("FeatureGroupTemplateService", "List", page_size=2, page_token=token)
@@ -109,10 +115,10 @@ def lists_come_in_pages():
 
 @case
 def roles_are_enforced():
-    user("Create", name="boss")
+    create_user("boss")
     servers[0].ctl("user", "role", "boss", "admin")
-    expect(user("Create", role="viewer", name="v") == CODE.PERMISSION_DENIED)
-    expect(user("Create", role="helpdesk", name="h").name == "h")
+    expect(create_user("v", "viewer") == CODE.PERMISSION_DENIED)
+    expect(create_user("h", "helpdesk").name == "h")
     expect(user("Delete", role="helpdesk", name="h") == CODE.PERMISSION_DENIED)
     expect(user("Update", role="operator", name="boss", object={"password": "mine"},
                 fields=["password"]) == CODE.PERMISSION_DENIED)

@@ -44,15 +44,19 @@ def file(content):
 @case
 def user_import_reads_what_spreadsheets_write():
     for content, accounts, words in (
-            ("Username,Password\r\nu1,Pw-a\r\n", {"u1": "Pw-a"}, ()),
-            ("password,user\nPw-a,u2\n", {"u2": "Pw-a"}, ()),
-            ("user, password\nu3, Pw-a\n", {"u3": "Pw-a"}, ()),
-            ("user;password\r\nu4;Pw-a\r\nu5;Pw,b\r\n", {"u4": "Pw-a", "u5": "Pw,b"}, ()),
-            ("user\tpassword\r\n김민준\tPw-a\r\n".encode("utf-16"), {"김민준": "Pw-a"}, ()),
-            ("user,password,\r\nu6,Pw-a,\r\n,,\r\n", {"u6": "Pw-a"}, ()),
-            ("FIRST NAME,USER ID,PASSWORD,DEPARTMENT\r\nU,u7,Pw-a,Sales\r\n", {"u7": "Pw-a"},
+            ("Username,Password\r\nu1,Owl-7-fly\r\n", {"u1": "Owl-7-fly"}, ()),
+            ("password,user\nOwl-7-fly,u2\n", {"u2": "Owl-7-fly"}, ()),
+            ("user, password\nu3, Owl-7-fly\n", {"u3": "Owl-7-fly"}, ()),
+            ("user;password\r\nu4;Owl-7-fly\r\nu5;Owl,8-fly\r\n",
+             {"u4": "Owl-7-fly", "u5": "Owl,8-fly"}, ()),
+            ("user\tpassword\r\n김민준\tOwl-7-fly\r\n".encode("utf-16"),
+             {"김민준": "Owl-7-fly"}, ()),
+            ("user,password,\r\nu6,Owl-7-fly,\r\n,,\r\n", {"u6": "Owl-7-fly"}, ()),
+            ("FIRST NAME,USER ID,PASSWORD,DEPARTMENT\r\nU,u7,Owl-7-fly,Sales\r\n",
+             {"u7": "Owl-7-fly"},
              ("ignored columns: FIRST NAME, DEPARTMENT",)),
-            ("user,password\nCORP\\u8,Pw-a\n", {"u8": "Pw-a"}, ("without its Windows domain",))):
+            ("user,password\nCORP\\u8,Owl-7-fly\n", {"u8": "Owl-7-fly"},
+             ("without its Windows domain",))):
         says(run("user", "import", file(content)), OK, f"{len(accounts)} users created", *words)
         for name, password in accounts.items():
             expect(can_sign_in(node(), name, password), name, "cannot sign in")
@@ -65,11 +69,11 @@ def user_import_refuses_what_it_would_misread():
          REFUSED, "no PASSWORD column")
     says(run("user", "import", file("user,password\nu ten,x\no'neil,x\n")), REFUSED,
          ':2: u ten: an IM address cannot contain " "', "write it as \\27")
-    korean = file("user,password\r\n치킨,Pw-a\r\n이서연,Pw-b\r\n".encode("cp949"))
+    korean = file("user,password\r\n치킨,Owl-7-fly\r\n이서연,Owl-8-fly\r\n".encode("cp949"))
     says(run("user", "import", korean), REFUSED, "line 3 is not UTF-8", "--encoding")
     expect(run("user", "list").stdout == before, "a refused file created users")
     says(run("user", "import", korean, "--encoding", "CP949"), OK, "2 users created")
-    expect(can_sign_in(node(), "치킨", "Pw-a"))
+    expect(can_sign_in(node(), "치킨", "Owl-7-fly"))
 
 
 @case

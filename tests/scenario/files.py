@@ -94,6 +94,7 @@ def sent(sender, recipient):
     url = uploads.upload(east(), sender, DATA)
     number = sender.message(recipient.bare, url)
     recipient.wait_message(url)
+    recipient.ask("<ping xmlns='urn:xmpp:ping'/>")  # reads and answers the server's ping
     return url, number
 
 
@@ -136,7 +137,7 @@ def the_manual_finds_removes_and_restores_a_file():
     shown = [found[key] for key in ("uploader", "sentTo", "name", "size")]
     expect(shown == [alice.bare, bob.bare, "a.txt", str(len(DATA))], found)
 
-    remove, removed, restore, _ = (command for _, command in commands(PAGE + "Remove a file"))
+    remove, removed, restore = (command for _, command in commands(PAGE + "Remove a file"))
     expect("brings it back" in run(remove))
     is_in("removed", first)
     expect(ids[1] in run(removed) and status(second) == 200)
@@ -291,8 +292,9 @@ def a_private_file_needs_a_ticket_of_an_enabled_user():
         east().ctl("user", "disable", bob.name)
         expect(status(link) == 401)
         east().ctl("user", "remove", bob.name, "--erase", "--yes")
+        password = PASSWORD.format(bob.name)
         wait_for("the name", lambda: not east().ctl(
-            "user", "add", bob.name, "--password-stdin", stdin=PASSWORD, may_fail=True).returncode)
+            "user", "add", bob.name, "--password-stdin", stdin=password, may_fail=True).returncode)
         expect(status(link) == 401, "for the next holder of the name")
 
 

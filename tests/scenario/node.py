@@ -235,9 +235,9 @@ def import_users():
     """A file of several calls; each refused line is reported with its number."""
     server = fresh()
     server.ctl("setting", "set", "auth.iterations", "4096")
-    rows = [f"user{i},password{i}" for i in range(IMPORT_COUNT)]
+    rows = [f"user{i},{i} owls fly" for i in range(IMPORT_COUNT)]
     rows[1099] = "not a user name,x"
-    rows.append("user7,again")
+    rows.append("user7,owls again")
     path = server.folder / "many.csv"
     path.write_text("\n".join(rows) + "\n")
     done = server.ctl("user", "import", path, may_fail=True)
@@ -245,7 +245,7 @@ def import_users():
     expect(done.returncode == 1, "exit", done.returncode, said[-400:])
     expect("1100" in said and str(IMPORT_COUNT + 1) in said, said[-600:])
     wire = Wire(server, is_direct=True)
-    wire.login("user1199", "password1199")
+    wire.login("user1199", "1199 owls fly")
     wire.leave()
 
 

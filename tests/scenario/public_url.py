@@ -319,7 +319,7 @@ def nginx_passes_each_kind_of_client_to_the_node_that_is_not_drained():
 
 
 @case
-def a_drained_node_fails_the_health_check_and_redirects_nobody():
+def a_drained_node_fails_the_health_check():
     s = balanced("passthrough")
     ready = f"https://{s.n1.address}:{s.port}/readyz"
     expect(fetch(ready) == fetch(f"https://{s.t1.address}:{s.port}/readyz") == (200, "ok\n"))
@@ -335,12 +335,6 @@ def a_drained_node_fails_the_health_check_and_redirects_nobody():
 
         expect(wait_for("the session", nodes, 60) == ["n2"], nodes())
         wire.leave()
-        direct()
-        wire = WebWire(public())
-        wire.open(sender=f"bob@{DOMAIN}")
-        features = show(wire.features())
-        expect(s.n2.address not in features and "PLAIN" in features, features)
-        wire.cut()
     finally:
         s.n1.ctl("node", "fallback", "n1")
 

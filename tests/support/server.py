@@ -249,7 +249,11 @@ tls:
         if self.settings:
             self.insist("config", "apply", "-f", "-", "--yes",
                         stdin=json.dumps({"settings": self.settings}))
-        if "deletion.grace_days" in self.settings:  # a lower period waits for the default one
+            self.end_former_grace(self.settings)
+
+    def end_former_grace(self, names):
+        """A lower grace period would wait for the former one."""
+        if "deletion.grace_days" in names:
             self.insist("deleted", "erase", "--all", "--yes")
 
     def approves_subscriptions(self):
@@ -261,6 +265,7 @@ tls:
         """Gives these settings the values that a new cluster of this node has."""
         for name in names:
             self.insist("setting", "set", name, self.settings.get(name, "--default"), "--yes")
+        self.end_former_grace(self.settings.keys() & names)
 
     def join(self, other):
         """Starts as a new node of another one's cluster, and waits until that node has its health

@@ -10,6 +10,7 @@ import contextlib
 import hmac
 import itertools
 import json
+import re
 import time
 
 import epas
@@ -22,7 +23,7 @@ from identity_provider import Login, SamlProvider
 from jobs import add_directory
 from provisioning import Axl, Telephony, add_app_user, ctl_json, im_servers, login_of, web_session
 from push_providers import KEY_ID, TEAM, TOPIC, Providers
-from server import DOMAIN, PASSWORD, Server, free_address
+from server import DOMAIN, PASSWORD, ROOT, Server, free_address
 from slapd import Slapd, person
 from wire import can_sign_in, show, signed_in
 
@@ -82,6 +83,10 @@ def objects_of(node):
 CHANGED_DEFAULTS = {"sip.forward_subscription_requests": ("true", "false")}
 CHANGED_HELP = ("rooms.occupants_max", "rooms.default_max_occupants", "upload.url",
                 "sip.blf_watchers", "password.admin_length_min", "rooms.default_persistent")
+# upgrade_defaults.py tests what an upgrade does to these.
+HISTORY = (ROOT / "proto/config/setting_history.c").read_text()
+NEW_DEFAULTS = re.findall(r'\{"([\w.]+)", "', HISTORY)
+RETIRED = re.findall(r'HISTORY_RETIRED\(\s*"([\w.]+)"', HISTORY)
 
 
 def contents_of(node):
@@ -89,6 +94,10 @@ def contents_of(node):
     found = {" ".join(words): ctl_json(node, *words) for words in listings}
     # By name, because a later version may add settings.
     found["setting list"] = {one["name"]: one for one in found["setting list"]["settings"]}
+    for name in (*NEW_DEFAULTS, *RETIRED):
+        one = found["setting list"].pop(name, {})
+        if one.get("isSet") and name not in RETIRED:
+            found["setting list"][name] = {"value": one["value"]}
     for name in CHANGED_HELP:
         found["setting list"].get(name, {}).pop("help", None)
     for name, (former, standard) in CHANGED_DEFAULTS.items():
