@@ -28,7 +28,8 @@ const char *peer_move_refusal(const char *reason)
         [REFUSAL_DUPLICATE] = "another cluster has a user with the same address",
         [REFUSAL_HELD] = "the user's archive is on hold",
         [REFUSAL_WALLED] = "the user is behind a wall, which the peer cannot enforce",
-        [REFUSAL_TOO_LARGE] = "a message or PEP item is above 900 KiB; --force leaves it out",
+        [REFUSAL_TOO_LARGE] =
+            "a message, PEP item or privacy list is above 900 KiB; --force leaves it out",
         [REFUSAL_LAST_OWNER] =
             "the user is the only owner of a publish-subscribe node; --force deletes the node",
         [REFUSAL_MOVING] = "the user is already being moved",

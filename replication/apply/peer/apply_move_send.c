@@ -268,19 +268,26 @@ static void sending_contacts(struct apply_move_send *m, enum keyspace_cf cf)
     }
 }
 
-/* A peer of an earlier release gets only the block list. */
-static void sending_blocks(struct apply_move_send *m)
+/* The user's privacy lists as they are sent, or NULL. */
+static Store__PrivacyLists *sending_privacy(struct apply *a, struct span user)
 {
-    Peering__MovePart part = sending_part(m, APPLY_MOVE_ROW_PART(BLOCKED));
-    Store__PrivacyLists *lists = apply_block_lists(m->apply, span_text(m->user));
+    Store__PrivacyLists *lists = apply_block_lists(a, user);
 
     for (size_t i = 0; lists && i < lists->n_lists; i++)
         for (size_t k = 0; k < lists->lists[i]->n_items; k++) {
             Store__PrivacyItem *item = lists->lists[i]->items[k];
             if (item->type == STORE__PRIVACY_ITEM__TYPE__JID)
-                item->account =
-                    UNCONST(apply_peer_accounts_meant(m->apply, span_text(item->value)));
+                item->account = UNCONST(apply_peer_accounts_meant(a, span_text(item->value)));
         }
+    return lists;
+}
+
+/* A peer of an earlier release gets only the block list. */
+static void sending_blocks(struct apply_move_send *m)
+{
+    Peering__MovePart part = sending_part(m, APPLY_MOVE_ROW_PART(BLOCKED));
+    Store__PrivacyLists *lists = sending_privacy(m->apply, span_text(m->user));
+
     part.privacy = lists;
     m->row->privacy = m->row->started_us ? lists : NULL;
     if (lists && m->row->move_id)
@@ -368,8 +375,12 @@ static bool sending_is_large_node(struct apply *a, struct span user, struct span
 
 bool apply_move_send_has_large_item(struct apply *a, struct span user)
 {
+    const Store__PrivacyLists *lists = sending_privacy(a, user);
     int rc = 0;
 
+    if (lists &&
+        user.size + store__privacy_lists__get_packed_size(lists) > APPLY_OUTBOX_ITEM_MAX)
+        return true;
     READ_EACH (read_item_nodes, it, a->view, user, &rc)
         if (sending_is_large_node(a, user, it.node))
             return true;

@@ -21,7 +21,7 @@ bool apply_move_send_messages(struct apply_move_send *m);
 Peering__MovePart *apply_move_send_account(struct apply_move_send *m,
                                            const Store__UserRow *account);
 
-/* Whether one of the user's PEP items is too large for a peer's queue. */
+/* Whether the user's privacy lists, or a PEP item, are too large for a peer's queue. */
 bool apply_move_send_has_large_item(struct apply *a, struct span user);
 
 /* One step of the PEP items, and END after the last. Without a move ID all of them, and all

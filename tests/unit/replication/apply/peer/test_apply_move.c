@@ -5,6 +5,7 @@
 #include "replication/read/read_archive.h"
 #include "replication/read/read_archive_id.h"
 #include "replication/read/read_identity.h"
+#include "replication/read/read_privacy.h"
 #include "replication/read/read_purge.h"
 
 #define GRACE        "grace@demo.example"
@@ -271,6 +272,32 @@ static void add_large_item(void)
     change_items(step, NULL);
 }
 
+/* A large block list grows into such a list. A move stores one without a quota. */
+static void add_large_privacy_list(void)
+{
+    enum { ITEMS = 1000, LOCAL_PART_SIZE = 950 };
+    Store__PrivacyItem *items[ITEMS];
+    Store__PrivacyList list = STORE__PRIVACY_LIST__INIT;
+    Store__PrivacyChange change = STORE__PRIVACY_CHANGE__INIT;
+    Store__BlockSet set = STORE__BLOCK_SET__INIT;
+    char address[LOCAL_PART_SIZE + sizeof("@far.example")];
+
+    for (unsigned i = 0; i < ITEMS; i++) {
+        (void)snprintf(address, sizeof(address), "%0*u@far.example", LOCAL_PART_SIZE, i);
+        items[i] = read_privacy_new_block(&east.s.arena, store_text(&east.s, address));
+        items[i]->order = i + 1;
+    }
+    list.name = store_text(&east.s, "large");
+    list.items = items;
+    list.n_items = ITEMS;
+    change.list = &list;
+    set.user = store_text(&east.s, STORE_BOB);
+    set.privacy = &change;
+    set.items_max = UINT32_MAX;
+    assert_int_equal(store_apply(&east.s, STORE_COMMAND(BLOCK_SET, block_set, &set)).outcome,
+                     DONE);
+}
+
 static void add_pubsub_node(void)
 {
     Store__ItemStep step = STORE__ITEM_STEP__INIT;
@@ -292,6 +319,7 @@ static void a_move_loses_data_only_on_request(void **state)
     } rows[] = {
         {add_large_message, "too-large", true, ARCHIVED + 1, 1},
         {add_large_item, "too-large", false, ARCHIVED, 1},
+        {add_large_privacy_list, "too-large", false, ARCHIVED, 1},
         {add_pubsub_node, "last-owner", false, ARCHIVED, 0},
     };
 
