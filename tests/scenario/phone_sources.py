@@ -369,6 +369,30 @@ def calls_cross_the_trunk_and_end_with_their_source():
 
 
 @case
+def publications_end_with_the_trust_in_their_source():
+    remote, (user, other) = start(Telephony(pki=node().pki)), sip_users(node(), "a", "b")
+    remote.ctl("line", "add", 1002)
+    removed, kept = gateway(), gateway()
+    publish(removed, user, document(x="confirmed"))
+    publish(removed, user, document(y="terminated"))
+    publish(kept, other, document(x="confirmed"))
+    expect(len(records(node(), "publications", user)) == 2, records(node(), "publications", user))
+    node().ctl("acl", "remove", removed.address, "--yes")
+    wait_for("the end of the publications", lambda: not records(node(), "publications", user))
+    shows(user)
+    shows(other, "confirmed")
+
+    def is_busy():
+        return "busy" in remote.ctl("line", "show", 1002).stdout
+
+    remote.ctl("acl", "add", kept.address)
+    publish(kept, "1002", document(x="confirmed"), to=remote)
+    wait_for("a busy line", is_busy)
+    remote.ctl("acl", "remove", kept.address, "--yes")
+    wait_for("an idle line", lambda: not is_busy())
+
+
+@case
 def a_follower_reports_its_failing_subscription():
     with contextlib.closing(Cluster(2)) as central, PhonePeer() as pbx:
         leader, wires = central.leader(), []

@@ -8,6 +8,7 @@
 #include "base/util/hashmap.h"
 #include "base/util/mem.h"
 #include "cluster/services/config/cluster_settings.h"
+#include "node/sip/core/sip_admission.h"
 #include "node/sip/core/sip_client.h"
 
 enum {
@@ -33,9 +34,17 @@ struct source {
     char name[];
 };
 
+/* A server whose publications have not all expired. */
+struct source_publisher {
+    struct sip_hop flow;
+    uint64_t until_ms;
+};
+
 struct sip_sources {
     struct sip_context *context;
-    struct hashmap by_key; /* the server's number, then the name */
+    struct hashmap by_key;     /* the server's number, then the name */
+    struct hashmap publishers; /* struct source_publisher, by the same key */
+    uint64_t trust_version;    /* for sip_admission_poll_trust() */
     sip_sources_dead_fn dead;
     void *arg;
 };
@@ -96,7 +105,8 @@ static void source_die(struct source *source)
                  LOG_STR("source", source->name), LOG_STR("at", source->next_hop.data));
     source_heard(source);
     source->is_dead = true;
-    source->all->dead(source->all->arg, span_text(source->name), source->server);
+    source->all->dead(source->all->arg, span_text(source->name), source->server,
+                      SIP_SOURCES_DEAD);
 }
 
 /* error: NULL after a response. */
@@ -220,14 +230,35 @@ static void source_set_flow(struct source *source, const struct sip_incoming *re
                   sip_hop_transport_name((enum sip_hop_transport)hop.transport));
 }
 
-uint64_t sip_sources_heard(const struct sip_incoming *request, uint32_t call_s,
-                           bool republishes)
+static void sources_note_publisher(struct sip_sources *all, const struct sip_incoming *request,
+                                   uint32_t lifetime_s)
 {
+    CLEANUP(strbuf_done) struct strbuf storage = {0};
+    const struct span key =
+        sources_key(request->trunk, sources_server_of(&request->source), &storage);
+    struct source_publisher *publisher = hashmap_find(&all->publishers, key);
+
+    if (!publisher && hashmap_count(&all->publishers) >= SOURCES_MAX)
+        return;
+    if (!publisher) {
+        publisher = mem_zeroed(1, sizeof(*publisher));
+        (void)hashmap_set(&all->publishers, key, publisher);
+    }
+    publisher->flow = request->source;
+    publisher->until_ms =
+        MAX(publisher->until_ms, loop_now_ms(all->context->loop) + lifetime_s * UINT64_C(1000));
+}
+
+uint64_t sip_sources_heard(const struct sip_incoming *request, uint32_t lifetime_s,
+                           bool is_call, bool republishes)
+{
+    const uint32_t call_s = is_call ? lifetime_s : 0;
     struct sip_sources *all = request->context->sources;
     const uint64_t server = sources_server_of(&request->source);
     struct source *source = sources_find(all, request->trunk, server);
     struct source *gateway = sources_find(all, request->trunk, 0);
 
+    sources_note_publisher(all, request, lifetime_s);
     if (gateway && !(source && source->has_answered))
         source_heard(gateway);
     if (!source && call_s && hashmap_count(&all->by_key) < SOURCES_MAX)
@@ -281,6 +312,28 @@ void sip_sources_observe(struct sip_context *context, sip_sources_dead_fn dead, 
 
 /* ---- The module ------------------------------------------------------------------------- */
 
+/* Reports the publishers that are no longer trusted, and forgets one that has nothing left. */
+static void sources_check_publishers(struct sip_sources *all, uint64_t now_ms)
+{
+    CLEANUP(strbuf_done) struct strbuf unused = {0};
+    const bool has_changed = sip_admission_poll_trust(all->context, &all->trust_version);
+    struct span key;
+    void *value = NULL;
+
+    for (size_t at = 0; hashmap_next(&all->publishers, &at, &key, &value);) {
+        struct source_publisher *publisher = value;
+        if (has_changed && !sip_admission_still_trusts(all->context, &publisher->flow)) {
+            all->dead(all->arg, span_from(key, sizeof(uint64_t)),
+                      sources_server_of(&publisher->flow), SIP_SOURCES_UNTRUSTED);
+            publisher->until_ms = 0;
+        }
+        if (publisher->until_ms < now_ms && unused.size == 0)
+            strbuf_add(&unused, key);
+    }
+    if (unused.size > 0)
+        free(hashmap_remove(&all->publishers, strbuf_span(&unused)));
+}
+
 static void sources_tick(void *state)
 {
     CLEANUP(strbuf_done) struct strbuf key = {0};
@@ -289,6 +342,7 @@ static void sources_tick(void *state)
     const struct source *unused = NULL;
     void *value = NULL;
 
+    sources_check_publishers(all, now_ms);
     for (size_t at = 0; hashmap_next(&all->by_key, &at, NULL, &value);) {
         struct source *source = value;
         if (!source->next_hop.size)
@@ -321,6 +375,9 @@ static void sources_close(void *state)
         free(source);
     }
     hashmap_done(&all->by_key);
+    for (size_t at = 0; hashmap_next(&all->publishers, &at, NULL, &source);)
+        free(source);
+    hashmap_done(&all->publishers);
     free(all);
 }
 

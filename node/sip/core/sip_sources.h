@@ -10,24 +10,31 @@
  * One that has answered before is dead when it has sent nothing for that timeout, or at once
  * when nothing listens on its port, as during a restart. So a peer that ignores OPTIONS keeps
  * its calls until they expire, which sip.call_expires_max bounds. Each node decides for itself.
- */
+ *
+ * A server that has published at this node is also reported when it is no longer trusted. */
 #pragma once
 
 #include "node/sip/core/sip_incoming.h"
 
+enum sip_sources_loss {
+    SIP_SOURCES_DEAD,      /* its calls end */
+    SIP_SOURCES_UNTRUSTED, /* all that it has published ends */
+};
+
 /* server: see sip_sources_heard(); 0 for a gateway, whose death ends the calls of those servers
  * that are not watched themselves. */
-typedef void (*sip_sources_dead_fn)(void *arg, struct span name, uint64_t server);
+typedef void (*sip_sources_dead_fn)(void *arg, struct span name, uint64_t server,
+                                    enum sip_sources_loss loss);
 
 /* Sets the one handler of dead sources. It is called again after each further timeout, but not
  * once the modules are closing. */
 void sip_sources_observe(struct sip_context *context, sip_sources_dead_fn dead, void *arg);
 
 /* Notes a trunk's PUBLISH, and returns a number for its server that is the same on all nodes.
- * call_s: the lifetime of the call that it reports, else 0. republishes: the source replaces
- * its state after a restart, so a refused probe ends nothing. */
-uint64_t sip_sources_heard(const struct sip_incoming *request, uint32_t call_s,
-                           bool republishes);
+ * republishes: the source replaces its state after a restart, so a refused probe ends nothing.
+ */
+uint64_t sip_sources_heard(const struct sip_incoming *request, uint32_t lifetime_s,
+                           bool is_call, bool republishes);
 
 /* The lifetime to grant to a published call (RFC 3903, 6). A source that has died or has lost
  * the call does not refresh it, which ends the calls that no probe can. */

@@ -193,8 +193,8 @@ static bool line_change_stage(struct line_change *c, struct line_commit *commit)
     }
     if (c->state.flags & LINE_PUBLISH_CALL)
         commit->expires = sip_sources_call_lifetime(c->request->context, commit->expires);
-    (void)sip_sources_heard(c->request,
-                            c->state.flags & LINE_PUBLISH_CALL ? commit->expires : 0, false);
+    (void)sip_sources_heard(c->request, commit->expires,
+                            (c->state.flags & LINE_PUBLISH_CALL) != 0, false);
     c->state.publisher = arena_text(&c->request->arena, c->request->trunk);
     c->state.expires_us = wallclock_us() + commit->expires * 1000000ULL;
     for (size_t i = 0; commit->expires > 0 && i < lines.count; i++)
@@ -298,23 +298,26 @@ static void line_publish_handle(struct sip_incoming *request, void *state)
 }
 
 /* A PBX is named by its address here, so a source has one server. */
-static void line_publish_source_died(void *arg, struct span name, uint64_t server)
+static void line_publish_source_died(void *arg, struct span name, uint64_t server,
+                                     enum sip_sources_loss loss)
 {
     (void)server;
     const struct line_publisher *publisher = arg;
     struct replica *replica = publisher->context->replica;
     struct object_batch batch = {0};
-    size_t count = 0;
 
     OBJECT_EACH (kinds_phone_line_state, state, replica_view(replica), NULL) {
-        if ((state->flags & LINE_PUBLISH_CALL) && span_is(name, state->publisher)) {
+        if ((loss == SIP_SOURCES_UNTRUSTED || (state->flags & LINE_PUBLISH_CALL)) &&
+            span_is(name, state->publisher))
             phone_state_delete(&batch, state);
-            count++;
-        }
-        if (object_batch_is_full(&batch))
-            break;
+        if (!object_batch_is_full(&batch))
+            continue;
+        commit_send(replica, publisher->context->loop, object_batch_command(&batch), NULL,
+                    NULL);
+        object_batch_done(&batch);
+        batch = (struct object_batch){0};
     }
-    if (count > 0)
+    if (batch.count > 0)
         commit_send(replica, publisher->context->loop, object_batch_command(&batch), NULL,
                     NULL);
     object_batch_done(&batch);

@@ -176,8 +176,7 @@ static void sip_publish_note_source(const struct sip_incoming *request,
     const bool republishes = change->key.size > 0;
     if (may_be_call && !republishes)
         change->lifetime_s = sip_sources_call_lifetime(request->context, change->lifetime_s);
-    change->device =
-        sip_sources_heard(request, may_be_call ? change->lifetime_s : 0, republishes);
+    change->device = sip_sources_heard(request, change->lifetime_s, may_be_call, republishes);
 }
 
 static void sip_publish_handle(struct sip_incoming *request, void *state)
@@ -225,12 +224,13 @@ static void sip_publish_handle(struct sip_incoming *request, void *state)
 struct dead_source {
     struct sip_context *context;
     uint64_t server;
+    enum sip_sources_loss loss;
     char name[];
 };
 
 /* Only the owner of a publication removes it: other nodes may merely be cut off from its
  * source. */
-static void sip_publish_end_call(void *arg, const struct publication_info *info)
+static void sip_publish_withdraw(void *arg, const struct publication_info *info)
 {
     const struct dead_source *dead = arg;
     const struct span name = span_text(dead->name), rest = span_from(info->source, name.size);
@@ -239,7 +239,7 @@ static void sip_publish_end_call(void *arg, const struct publication_info *info)
                             : !sip_sources_is_watched(dead->context, name, info->device);
     if (info->origin == COMPOSITION_PHONE && info->is_owned && is_its &&
         span_has_prefix(info->source, name) && (rest.size == 0 || span_is(rest, "/dialog")) &&
-        call_state_has_call(info->state))
+        (dead->loss == SIP_SOURCES_UNTRUSTED || call_state_has_call(info->state)))
         hub_publish(dead->context->hub,
                     &(struct publication_request){.user = info->user,
                                                   .origin = info->origin,
@@ -248,13 +248,15 @@ static void sip_publish_end_call(void *arg, const struct publication_info *info)
                     NULL, NULL);
 }
 
-static void sip_publish_source_died(void *arg, struct span name, uint64_t server)
+static void sip_publish_source_died(void *arg, struct span name, uint64_t server,
+                                    enum sip_sources_loss loss)
 {
     struct dead_source *dead = mem_zeroed(1, sizeof(*dead) + name.size + 1);
     dead->context = arg;
     dead->server = server;
+    dead->loss = loss;
     memcpy(dead->name, name.ptr, name.size);
-    hub_publish_list(dead->context->hub, SPAN_NONE, sip_publish_end_call, free, dead);
+    hub_publish_list(dead->context->hub, SPAN_NONE, sip_publish_withdraw, free, dead);
 }
 
 static void *sip_publish_open(struct sip_context *context)
