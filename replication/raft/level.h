@@ -114,6 +114,7 @@ enum {
     LEVEL_PEER_POLICY = 5,     /* a setting that directory entries show starts a comparison */
 
     LEVEL_SAFE_DEFAULTS = 6, /* unset settings have their present defaults */
+    LEVEL_PEP_RENAMES = 6,   /* subscriptions to PEP nodes follow a rename */
     LEVEL_WHOLE_MOVES = 6,   /* a move that would lose data is refused */
     LEVEL_SERVER_COPIES = 6, /* LEVEL_COPY_CONTENT also holds for the server's messages */
 };

@@ -61,6 +61,7 @@ enum keyspace_wall { KEYSPACE_WALL_TAGS(KEYSPACE_TAG_CONSTANT) };
     X(KEYSPACE_MENTION_ROSTER, 'r')    /* user has a roster row for named */                   \
     X(KEYSPACE_MENTION_ROOM, 'm')      /* user is a room; named is a member or outcast */      \
     X(KEYSPACE_MENTION_PUBSUB, 'n')    /* user is a pubsub node that lists named */            \
+    X(KEYSPACE_MENTION_PEP, 'S')       /* user is OWNER/NODE; named is a subscriber */         \
     X(KEYSPACE_MENTION_WORD, 'w')      /* named is KEYSPACE_WORD and a word */                 \
     X(KEYSPACE_MENTION_POLICY, 'p')    /* named is empty; user has had a policy or team */     \
     X(KEYSPACE_MENTION_FILE, 'f')      /* named is empty; user is a recorded file ID */        \

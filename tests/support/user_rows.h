@@ -3,6 +3,7 @@
  * adds such a kind adds its command here; test_keyspace_tag.c fails until it does. */
 #pragma once
 
+#include "replication/apply/user/apply_item.h"
 #include "replication/read/read_grace.h"
 #include "replication/read/read_identity.h"
 #include "tests/support/roomcase.h"
@@ -156,20 +157,29 @@ static inline void user_rows_add_messages(struct store *s)
     USER_ROWS_DONE(store_mark(s, USER_ROWS_SESSION, 1, 1, s->index));
 }
 
-/* A PEP item, and a node of the publish-subscribe service. */
+/* A PEP item with a subscriber, and a node of the publish-subscribe service. */
 static inline void user_rows_add_items(struct store *s)
 {
     Store__ItemsChange change = STORE__ITEMS_CHANGE__INIT;
     Store__ItemStep step = STORE__ITEM_STEP__INIT;
     Store__ItemOptions options = STORE__ITEM_OPTIONS__INIT;
     Store__PubsubChange pubsub = STORE__PUBSUB_CHANGE__INIT;
+    Store__ItemOptions open = STORE__ITEM_OPTIONS__INIT;
+    Store__ItemSubscribe subscribe = STORE__ITEM_SUBSCRIBE__INIT;
 
     step.node = step.item = pubsub.node = UNCONST("news");
     step.payload = store_bytes("<entry/>");
     change.user = UNCONST(STORE_ALICE);
     change.steps = (Store__ItemStep *[]){&step};
     change.n_steps = 1;
+    open.fields = APPLY_ITEM_ACCESS;
+    open.access = STORE__ITEM_ACCESS__ACCESS_OPEN;
+    step.options = &open;
     USER_ROWS_APPLY(s, ITEMS_CHANGE, items_change, &change);
+    subscribe.user = UNCONST(STORE_CAROL);
+    subscribe.owner = change.user;
+    subscribe.node = step.node;
+    USER_ROWS_APPLY(s, ITEM_SUBSCRIBE, item_subscribe, &subscribe);
     change.pubsub = &pubsub;
     step.kind = STORE__ITEM_STEP__KIND__CREATE;
     step.options = &options;

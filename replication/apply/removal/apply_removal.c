@@ -5,7 +5,6 @@
 #include "replication/apply/apply_object.h"
 #include "replication/apply/chat/apply_history.h"
 #include "replication/apply/chat/apply_message.h"
-#include "replication/apply/chat/apply_prefs.h"
 #include "replication/apply/peer/apply_shared_object.h"
 #include "replication/apply/removal/removal_parts.h"
 #include "replication/apply/removal/removal_restore.h"
@@ -28,7 +27,7 @@ static void removal_discard(struct apply *a, const Store__RemovalRow *row)
     const struct span name = span_text(row->subject->name);
 
     if (row->user && removal_table_last_holder(a, name) == row->id)
-        apply_prefs_rename_all(a, name, SPAN_NONE);
+        apply_users_unlist(a, name);
     for (Store__RemovalPart **part = removal_table_take(a, row->id, SIZE_MAX); *part; part++)
         if ((*part)->kind == READ_REMOVAL_PART(INBOX))
             (void)apply_message_release(a, (*part)->number);

@@ -9,6 +9,7 @@
 #include "replication/apply/user/apply_address.h"
 #include "replication/apply/user/apply_block.h"
 #include "replication/apply/user/apply_contact_group.h"
+#include "replication/apply/user/apply_item.h"
 #include "replication/apply/user/apply_pubsub.h"
 #include "replication/apply/user/apply_roster.h"
 #include "replication/apply/user/roster_side.h"
@@ -76,6 +77,9 @@ static void part_own_row(struct apply *a, const struct part *p)
                     p->value);
     if (p->saved->kind == READ_REMOVAL_PART(PREFS))
         apply_prefs_index(a, span_text(p->first), true);
+    else if (p->saved->key.len > 1 && p->saved->key.data[0] == KEYSPACE_ITEM_NODE)
+        apply_item_index_node(a, span_text(p->first),
+                              span_of(p->saved->key.data + 1, p->saved->key.len - 2), true);
 }
 
 static void part_inbox(struct apply *a, const struct part *p)

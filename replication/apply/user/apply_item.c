@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "replication/apply/user/apply_item.h"
 
+#include "base/util/cleanup.h"
 #include "replication/apply/apply.h"
 #include "replication/apply/chat/apply_conversation.h"
 #include "replication/apply/chat/apply_session.h"
@@ -377,6 +378,7 @@ static void item_delete_node(struct apply *a, const struct item_change *change)
     const bool is_quiet = change->node->options->is_delete_quiet;
 
     item_purge(a, change);
+    apply_item_index_node(a, change->user, span_text(change->step->node), false);
     keyspace_item_node(&a->key, a->group, change->user, KEYSPACE_ITEM_NODE,
                        span_text(change->step->node));
     apply_delete(a, KEYSPACE_ITEMS);
@@ -511,6 +513,43 @@ void apply_item_change(struct apply *a, const Store__ItemsChange *c)
 
 /* ---- Subscribers ------------------------------------------------------------------------ */
 
+static void item_index(struct apply *a, struct span owner, struct span node,
+                       const char *subscriber, bool is_added)
+{
+    CLEANUP(strbuf_done) struct strbuf path = {0};
+
+    if (!apply_has_level(a, LEVEL_PEP_RENAMES))
+        return;
+    strbuf_printf(&path, "%.*s/%.*s", SPAN_ARG(owner), SPAN_ARG(node));
+    keyspace_mention(&a->key, a->group, span_text(subscriber), KEYSPACE_MENTION_PEP,
+                     strbuf_span(&path));
+    if (is_added)
+        apply_put_bytes(a, KEYSPACE_MENTIONS, SPAN(""));
+    else
+        apply_delete(a, KEYSPACE_MENTIONS);
+}
+
+void apply_item_index_node(struct apply *a, struct span owner, struct span node, bool is_added)
+{
+    /* The pubsub service has an index of its own. */
+    const bool is_user = routing_domain(owner).size < owner.size;
+    const Store__ItemNodeRow *row =
+        is_user ? apply_item_node(a, owner, apply_text(a, node)) : NULL;
+
+    for (size_t i = 0; row && i < row->options->n_subscribers; i++)
+        item_index(a, owner, node, row->options->subscribers[i], is_added);
+}
+
+void apply_item_index(struct apply *a, struct span owner, bool is_added)
+{
+    keyspace_item_node(&a->key, a->group, owner, KEYSPACE_ITEM_NODE, SPAN_NONE);
+    const struct apply_list nodes = apply_list_prefix(a, KEYSPACE_ITEMS, SIZE_MAX);
+
+    for (size_t i = 0; i < nodes.count; i++)
+        apply_item_index_node(a, owner, span_from(keyspace_text_at(nodes.rows[i].key, 1), 1),
+                              is_added);
+}
+
 /* Removes a user from the subscriber list. */
 static void item_unsubscribe(Store__ItemOptions *o, const char *user)
 {
@@ -578,10 +617,38 @@ void apply_item_subscribe(struct apply *a, const Store__ItemSubscribe *c)
     if (!c->is_cancelled)
         item_add_subscriber(a, node->options, c->user);
     apply_item_node_put(a, owner, c->node, node);
+    item_index(a, owner, span_text(c->node), c->user, !c->is_cancelled);
+}
+
+void apply_item_rename_subscriber(struct apply *a, struct span from, struct span to)
+{
+    keyspace_text(&a->key, a->group, from);
+    strbuf_add_byte(&a->key, KEYSPACE_MENTION_PEP);
+    const struct apply_list rows = apply_list_prefix(a, KEYSPACE_MENTIONS, SIZE_MAX);
+    const char *former = apply_text(a, from);
+    char *user = span_is_none(to) ? NULL : apply_text(a, to);
+
+    for (size_t i = 0; i < rows.count; i++) {
+        const struct span path = span_from(keyspace_text_at(rows.rows[i].key, 1), 1);
+        const struct span owner = apply_bare(path);
+        const char *name = apply_text(a, span_from(path, owner.size + 1));
+        Store__ItemNodeRow *node = apply_item_node(a, owner, name);
+        apply_delete_key(a, KEYSPACE_MENTIONS, rows.rows[i].key);
+        if (!node)
+            continue;
+        item_unsubscribe(node->options, former);
+        if (user) {
+            item_unsubscribe(node->options, user);
+            item_add_subscriber(a, node->options, user);
+            item_index(a, owner, span_text(name), user, true);
+        }
+        apply_item_node_put(a, owner, name, node);
+    }
 }
 
 void apply_item_forget(struct apply *a, struct span user)
 {
+    apply_item_index(a, user, false);
     keyspace_text(&a->key, a->group, user);
     apply_delete_prefix(a, KEYSPACE_ITEMS);
 }

@@ -53,5 +53,13 @@ const Store__ItemRow *apply_item_find(struct apply *a, struct span user, const c
 void apply_item_node_put(struct apply *a, struct span user, const char *node,
                          const Store__ItemNodeRow *row);
 
+/* Adds or removes the index rows by which a rename finds a node's subscribers. */
+void apply_item_index_node(struct apply *a, struct span owner, struct span node, bool is_added);
+/* The same for all nodes of the owner. */
+void apply_item_index(struct apply *a, struct span owner, bool is_added);
+
+/* Gives a user's subscriptions to the new address, or with SPAN_NONE ends them. */
+void apply_item_rename_subscriber(struct apply *a, struct span from, struct span to);
+
 /* Removes all nodes and items of a user. */
 void apply_item_forget(struct apply *a, struct span user);

@@ -14,6 +14,7 @@
 #include "replication/apply/user/apply_block.h"
 #include "replication/apply/user/apply_contact_group.h"
 #include "replication/apply/user/apply_device_password.h"
+#include "replication/apply/user/apply_item.h"
 #include "replication/apply/user/apply_member_rows.h"
 #include "replication/apply/user/apply_pubsub.h"
 #include "replication/apply/user/apply_roster.h"
@@ -121,6 +122,7 @@ void apply_rename_rows_about(struct apply *a, struct span from, struct span to)
     apply_roster_rename_contact(a, from, to);
     apply_room_row_rename_member(a, from, to);
     apply_pubsub_rename(a, from, to);
+    apply_item_rename_subscriber(a, from, to);
 }
 
 void apply_rename_references(struct apply *a, struct span from, struct span to,
@@ -152,9 +154,11 @@ void apply_rename_account(struct apply *a, struct span from, struct span to, uin
     rename_counters(a, from, to);
     rename_user_row(a, from, to, row);
     apply_prefs_index(a, from, false);
+    apply_item_index(a, from, false);
     for (size_t i = 0; i < COUNT_OF(moved); i++)
         rename_rows(a, moved[i], from, to);
     apply_prefs_index(a, to, true);
+    apply_item_index(a, to, true);
     apply_block_rename_own(a, from, to);
     apply_homes_user_renamed(a, from, to, is_home && !is_duplicate, forward_s);
     apply_contact_group_rename(a, from, to);

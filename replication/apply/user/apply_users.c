@@ -79,13 +79,19 @@ static void directory_count(struct apply *a, size_t count, Store__Verifier *cons
         apply_delete(a, KEYSPACE_CLUSTER);
 }
 
+void apply_users_unlist(struct apply *a, struct span address)
+{
+    apply_prefs_rename_all(a, address, SPAN_NONE);
+    apply_item_rename_subscriber(a, address, SPAN_NONE);
+}
+
 void apply_users_forget_remote(struct apply *a, struct span user)
 {
     apply_roster_forget(a, user);
     apply_block_rename_in_lists(a, user, SPAN_NONE);
     apply_pubsub_forget(a, user);
     apply_room_row_forget(a, user);
-    apply_prefs_rename_all(a, user, SPAN_NONE);
+    apply_users_unlist(a, user);
     const bool is_in_archives = apply_address_is_mentioned(a, user);
     if ((is_in_archives || apply_address_has_history(a, user)) &&
         !apply_address_has_messages(a, user))
@@ -97,7 +103,7 @@ void apply_users_forget_remote(struct apply *a, struct span user)
 void apply_users_retire_address(struct apply *a, struct span address)
 {
     if (removal_table_last_holder(a, address))
-        apply_prefs_rename_all(a, address, SPAN_NONE);
+        apply_users_unlist(a, address);
     apply_address_retire(a, address);
 }
 
@@ -436,7 +442,7 @@ static void directory_erase(struct apply *a, char *name, const Store__UserRow *f
     if (is_everywhere && removal->keeps_history && apply_grace(a).period_us > 0)
         directory_save(a, user);
     else if (is_everywhere) /* otherwise when the grace period ends */
-        apply_prefs_rename_all(a, user, SPAN_NONE);
+        apply_users_unlist(a, user);
     apply_prefs_index(a, user, false);
     apply_move_row_account_removed(a, user);
     directory_count(a, former->n_verifiers, former->verifiers, false);
@@ -521,7 +527,7 @@ void apply_users_remove(struct apply *a, const Store__UserRemove *c)
         if (c->keeps_history || !apply_purge_erase_removed(a, user, c->rows_max))
             apply_outcome(a, STORE__RESULT__OUTCOME__NOT_FOUND);
         else if (!apply_peer_of(a, user))
-            apply_prefs_rename_all(a, user, SPAN_NONE);
+            apply_users_unlist(a, user);
         return;
     }
     if (apply_policy_holds(a, user) || read_move_is_sent(a->view, user)) {

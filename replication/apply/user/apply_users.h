@@ -48,3 +48,7 @@ void apply_users_take_address(struct apply *a, struct span user);
 
 /* Level 4. Stores the row of a removed account again. No earlier grant holds for it. */
 void apply_users_restore(struct apply *a, struct span user, Store__UserRow *row);
+
+/* Takes a removed user's address out of archive preferences and the subscribers of PEP nodes.
+ */
+void apply_users_unlist(struct apply *a, struct span address);

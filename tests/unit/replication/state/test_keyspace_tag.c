@@ -93,6 +93,7 @@ static const struct kind {
     {KEYSPACE_MENTIONS, KEYSPACE_MENTION_ROSTER, OWN},
     {KEYSPACE_MENTIONS, KEYSPACE_MENTION_ROOM, RELATION},
     {KEYSPACE_MENTIONS, KEYSPACE_MENTION_PUBSUB, LOCAL},
+    {KEYSPACE_MENTIONS, KEYSPACE_MENTION_PEP, LOCAL},
     {KEYSPACE_MENTIONS, KEYSPACE_MENTION_WORD, OWN},
     {KEYSPACE_MENTIONS, KEYSPACE_MENTION_POLICY, LOCAL},
     {KEYSPACE_MENTIONS, KEYSPACE_MENTION_FILE, EXPIRING},
@@ -471,11 +472,13 @@ static void undoing_a_removal_brings_every_row_back(void **state)
 
 static void a_move_takes_the_users_own_rows_to_the_peer(void **state)
 {
+    Store__PeerChange offer = STORE_PEER_STEP(MOVE, PEER);
     unsigned failures = 0;
 
     (void)state;
-    USER_ROWS_DONE(
-        store_peer_move(&east.s, PEER, ALICE, STORE__PEER_CHANGE__MOVE_ACTION__OFFER, 0));
+    offer.name = UNCONST(ALICE);
+    offer.accepts_loss = true; /* of her publish-subscribe node */
+    USER_ROWS_DONE(store_peer_apply(&east.s, offer));
     do
         exchange_all();
     while (store_peer_continue_move(&east.s, PEER, 1000));

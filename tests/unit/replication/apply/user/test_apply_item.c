@@ -306,6 +306,41 @@ static void non_contacts_can_subscribe_to_open_nodes(void **state)
     store_close(&s);
 }
 
+static void assert_subscriber(struct store *s, const char *owner, const char *subscriber)
+{
+    Store__ItemNodeRow *row = NULL;
+
+    assert_int_equal(read_item_node(store_view(s), span_text(owner), SPAN("a/b"), &row), 1);
+    assert_int_equal(row->options->n_subscribers, subscriber != NULL);
+    if (subscriber)
+        assert_string_equal(row->options->subscribers[0], subscriber);
+    store__item_node_row__free_unpacked(row, NULL);
+}
+
+static void subscriptions_follow_renames_and_end_with_an_erasure(void **state)
+{
+    (void)state;
+    struct store s;
+    store_populate(&s);
+    (void)store_upgrade(&s);
+    Store__ItemStep *step = step_of(&s, PUBLISH, "a/b", "1", "x");
+    step->options = options_of(&s, OPEN, OPEN);
+    assert_int_equal(change(&s, STORE_ALICE, &step, 1).outcome, DONE);
+    assert_int_equal(subscribe(&s, STORE_BOB, "a/b", false), DONE);
+    assert_int_equal(subscribe(&s, STORE_CAROL, "a/b", false), DONE);
+    assert_int_equal(subscribe(&s, STORE_CAROL, "a/b", true), DONE);
+
+    assert_int_equal(store_rename(&s, STORE_CAROL, "carla@demo.example").outcome, DONE);
+    assert_int_equal(store_rename(&s, STORE_BOB, "rob@demo.example").outcome, DONE);
+    assert_subscriber(&s, STORE_ALICE, "rob@demo.example");
+    assert_int_equal(store_rename(&s, STORE_ALICE, "alicia@demo.example").outcome, DONE);
+    assert_int_equal(store_rename(&s, "rob@demo.example", "robert@demo.example").outcome, DONE);
+    assert_subscriber(&s, "alicia@demo.example", "robert@demo.example");
+    assert_int_equal(store_remove(&s, "robert@demo.example").outcome, DONE);
+    assert_subscriber(&s, "alicia@demo.example", NULL);
+    store_close(&s);
+}
+
 static void other_servers_cannot_take_all_subscriptions(void **state)
 {
     enum { EACH = APPLY_ITEM_FEDERATED_PER_DOMAIN_MAX };
@@ -348,6 +383,7 @@ int main(void)
         cmocka_unit_test(only_existing_owners_can_publish),
         cmocka_unit_test(a_session_publishes_only_for_its_own_user),
         cmocka_unit_test(non_contacts_can_subscribe_to_open_nodes),
+        cmocka_unit_test(subscriptions_follow_renames_and_end_with_an_erasure),
         cmocka_unit_test(other_servers_cannot_take_all_subscriptions),
         cmocka_unit_test(items_are_removed_with_their_user),
     };
