@@ -119,6 +119,25 @@ def everything_follows_a_rename():
 
 
 @case
+def reports_keep_their_renamed_manager():
+    boss, one, two, other = hire("boss", "one", "two", "other")
+    for user, manager in ((boss, boss), (one, boss), (two, boss.upper()), (other, one)):
+        node().ctl("user", "update", user, "--manager", manager)
+
+    def managers(*users):
+        return [document(node(), "enduser", "show", user)["manager"] for user in users]
+
+    expect(run("user", "rename", boss, one).returncode != 0, "the address was taken")
+    expect(managers(one) == [boss], managers(one))
+    chief, head = boss.replace("boss", "chief"), boss.replace("boss", "head")
+    node().ctl("user", "rename", boss, chief)
+    found = managers(chief, one, two, other)
+    expect(found == [chief, chief, chief, one], found)
+    node().ctl("user", "update", chief, "--name", head)
+    expect(managers(one, two) == [head, head], managers(one, two))
+
+
+@case
 def a_refused_rename_changes_nothing():
     one, other = hire("one", "other")
     node().ctl("user", "update", other, "--mail", f"{other}.mail@{DOMAIN}")
