@@ -216,13 +216,13 @@ and Client Configuration Web Service (EPASSoap). ILS is the Intercluster Lookup 
 	8082.
 
 *listeners.sip.enabled* (true, false)
-	Enable the listener for SIP over UDP and TCP. Default: true.
+	Enable the listener for SIP over UDP and TCP, without TLS. Default: false.
 
 *listeners.sip.address* (text)
-	Listen address for SIP over UDP and TCP; default that of the xmpp listener.
+	Listen address for SIP over UDP and TCP, without TLS; default that of the xmpp listener.
 
 *listeners.sip.port* (0 to 65535)
-	Listen port for SIP over UDP and TCP; 0 lets the kernel choose. Default: 5060.
+	Listen port for SIP over UDP and TCP, without TLS; 0 lets the kernel choose. Default: 5060.
 
 *listeners.sips.enabled* (true, false)
 	Enable the listener for SIP over TLS. Default: true.

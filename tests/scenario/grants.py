@@ -374,7 +374,7 @@ WAYS: dict[str, tuple[str, Callable[[Holder], None]]] = {
     "C": ("revoked", lambda h: admin("session", "end", h.name, "--revoke", "--yes")),
     "D": (
         "new password",
-        lambda h: admin("user", "passwd", h.name, "--password-stdin", stdin="a new password"),
+        lambda h: admin("user", "passwd", h.name, "--password-stdin", stdin="a new owl flies"),
     ),
     "E": (
         "no SIP password",
@@ -445,8 +445,8 @@ def a_takeover_leaves_no_local_password() -> None:
     admin("ldapauth", "update", "--enabled=false")
     try:
         expect(not can_sign_in(site.n1, "tom", PASSWORD.format("tom")), "the former password")
-        admin("user", "passwd", "tom", "--password-stdin", stdin="a new password")
-        expect(can_sign_in(site.n1, "tom", "a new password"))
+        admin("user", "passwd", "tom", "--password-stdin", stdin="a new owl flies")
+        expect(can_sign_in(site.n1, "tom", "a new owl flies"))
     finally:
         admin("ldapauth", "update", "--enabled")
 

@@ -39,11 +39,11 @@ def restart(cluster, node, build):
     cluster.wait_well()
 
 
-def backup(node, name):
+def backup(node, name, *options):
     passphrase = node.pki / "passphrase"
     passphrase.write_text("a long enough passphrase\n")
     arguments = [str(node.pki / name), "--passphrase-file", str(passphrase)]
-    node.ctl("cluster", "backup", *arguments)
+    node.ctl("cluster", "backup", *arguments, *options)
     return arguments
 
 
@@ -129,7 +129,8 @@ def upgrade(cluster, old, new, after_restart):
              (n2, new, n1, "alice"), (n3, new, n2, "bob")]
     for number, (node, build, other, user) in enumerate(steps):
         if node is n3:
-            says(n3.ctl("cluster", "verify", *backup(n1, "mixed.backup"), may_fail=True), OK)
+            mixed = backup(n1, "mixed.backup", "--without-uploads")  # older programs read none
+            says(n3.ctl("cluster", "verify", *mixed, may_fail=True), OK)
             expect(json.loads(n1.ctl("enduser", "show", "bob", "-o", "json").stdout)["imEnabled"],
                    "an existing user is not enabled for IM")
         writer = Writer(other, user, MESSAGES, padding=f" step {number}")

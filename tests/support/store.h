@@ -200,13 +200,6 @@ static inline void store_set(struct store *s, const char *name, const char *valu
     (void)store_apply(s, STORE_COMMAND(SETTING_SET, setting_set, &c));
 }
 
-/* Deletion is then final. A lower period would apply only after the default one. */
-static inline void store_upgrade_without_grace(struct store *s)
-{
-    store_set(s, "deletion.grace_days", "0");
-    (void)store_upgrade(s);
-}
-
 /* iterations 0: no password. */
 static inline Store__Result store_password(struct store *s, const char *user,
                                            uint32_t iterations, Store__UserPut__Mode mode)

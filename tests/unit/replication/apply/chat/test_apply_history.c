@@ -355,7 +355,8 @@ static void begin(uint64_t seed)
     prng_seed(&m.prng, seed);
     store_open(s);
     (void)store_init(s);
-    store_upgrade_without_grace(s);
+    store_set(s, "deletion.grace_days", "0");
+    (void)store_upgrade(s);
     m.begin_us = s->stamp_us - UINT64_C(20) * STORE_SECOND_US;
     for (size_t user = 0; user < USERS; user++) {
         m.addresses[user] = numbered("@demo.example", user);

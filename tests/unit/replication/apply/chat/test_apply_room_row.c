@@ -229,7 +229,8 @@ static void a_tombstone_reserves_the_name_until_it_expires(void **state)
     (void)state;
     struct store s;
     roomcase_populate(&s);
-    store_upgrade_without_grace(&s);
+    store_set(&s, "deletion.grace_days", "0");
+    (void)store_upgrade(&s);
     for (int round = 0; round < 2; round++) { /* an administrator can use the name at once */
         roomcase_run(&s, destroyed, COUNT_OF(destroyed));
         s.stamp_us += (APPLY_ROOM_TOMBSTONE_DAYS - 1) * 86400ULL * STORE_SECOND_US;

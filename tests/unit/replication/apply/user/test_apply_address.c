@@ -294,7 +294,8 @@ static void archives_follow_users_across_renames(void **state)
         prng_seed(&m.prng, seed);
         store_open(&m.store);
         (void)store_init(&m.store);
-        store_upgrade_without_grace(&m.store);
+        store_set(&m.store, "deletion.grace_days", "0");
+        (void)store_upgrade(&m.store);
         for (int address = 0; address < ADDRESSES; address++)
             hire(address);
         for (int i = 0; i < STEPS; i++) {

@@ -87,7 +87,8 @@ static void the_rows_of_expired_files_are_deleted(void **state)
     struct store s;
     (void)state;
     store_populate(&s);
-    store_upgrade_without_grace(&s);
+    store_set(&s, "deletion.grace_days", "0");
+    (void)store_upgrade(&s);
     grant_file(&s, STORE_ALICE, "file-old", 3);
     s.stamp_us += 5 * 86400ULL * STORE_SECOND_US;
     grant_file(&s, STORE_ALICE, "file-new", 0);
