@@ -267,7 +267,7 @@ def register(door, name):
     seen = ""
     if wire.features().find("{http://jabber.org/features/iq-register}register") is not None:
         seen = condition(wire.ask(f"<query xmlns='jabber:iq:register'><username>{name}</username>"
-                                  "<password>p</password></query>", "set"))
+                                  "<password>4 owls fly</password></query>", "set"))
     wire.cut()
     return seen
 

@@ -253,8 +253,9 @@ def bad_names_and_passwords():
                        (REFUSED, "x" * 1_000_000)):
         ctl(code, "user", "add", "dora", "--password-stdin", stdin=text)
         ctl(REFUSED, "user", "show", "dora")
-    ctl(OK, "user", "add", "dora", "--password-stdin", stdin="x" * 1000 + "\r\n")
-    expect(can_sign_in(server(), "dora", "x" * 1000), "a long password does not fit")
+    long = "4 owls fly".ljust(1000, "x")
+    ctl(OK, "user", "add", "dora", "--password-stdin", stdin=long + "\r\n")
+    expect(can_sign_in(server(), "dora", long), "a long password does not fit")
     ctl(OK, "user", "remove", "dora", "--yes")
 
 
@@ -330,14 +331,14 @@ def init_twice():
 def import_names_each_refused_line():
     file = server().folder / "list.csv"
     file.write_bytes(b"\xef\xbb\xbfuser,password\r\n"  # 1: what spreadsheets write
-                     b"imp1,one\r\n"
-                     b'"imp2","t""w,o"\r\n'
+                     b"imp1,1 owl flies\r\n"
+                     b'"imp2","t""w,o owls"\r\n'
                      b"a b,x\n"                        # 4
                      b"imp3\n"                         # 5
                      b"imp4,\n"                        # 6
                      b",secret\n"                      # 7
-                     b"imp1,again\n"                   # 8
-                     b"alice,there\n"                  # 9
+                     b"imp1,owls again\n"              # 8
+                     b"alice,owl there\n"              # 9
                      b"x@elsewhere.example,x\n"        # 10
                      b"imp5,x,y\n"                     # 11
                      b"\xff\xfe,latin\n"               # 12
@@ -345,12 +346,12 @@ def import_names_each_refused_line():
                      b"im\x00p7,x\n"                   # 14
                      b"imp8,\x01\n"                    # 15
                      b"\n"
-                     b"imp\xc3\xbc,z\xc3\xbc\n"        # 17
+                     b"imp\xc3\xbc,z\xc3\xbc owls 7\n"  # 17
                      b'"imp9,open\n')                  # 18
     done = ctl(REFUSED, "user", "import", file, says="3 users created, 13 refused")
     lines = [int(n) for n in re.findall(r"list\.csv:(\d+): ", done.stderr)]
     expect(sorted(lines) == [*range(4, 16), 18], lines)
-    for user, password in (("imp2", 't"w,o'), ("impü", "zü")):
+    for user, password in (("imp2", 't"w,o owls'), ("impü", "zü owls 7")):
         expect(can_sign_in(server(), user, password), user, "cannot sign in")
     for form, load in (("json", json.loads), ("yaml", yaml.safe_load)):
         again = load(ctl(REFUSED, "user", "import", file, "-o", form).stdout)
@@ -536,7 +537,7 @@ def roles_over_tls():
     pki = server().pki
     for role in ("viewer", "helpdesk", "operator", "admin", "janitor"):
         make_certificate(pki, role, f"/CN=test {role}/OU={role}", "extendedKeyUsage=clientAuth")
-    (server().folder / "roles.csv").write_text("rolf,secret\n")
+    (server().folder / "roles.csv").write_text("rolf,4 owls fly\n")
     ranks = ("viewer", "helpdesk", "operator", "admin")
     for verb, least in ((("user", "list"), "viewer"), (("cluster", "status"), "viewer"),
                         (("setting", "list"), "viewer"),

@@ -20,7 +20,7 @@ SUFFIX = "dc=example,dc=test"
 PEOPLE = f"ou=people,{SUFFIX}"
 GROUPS = f"ou=groups,{SUFFIX}"
 MANAGER_DN = f"cn=manager,{SUFFIX}"
-MANAGER_PASSWORD = "manager-secret"
+MANAGER_PASSWORD = "the-managers-4-owls"
 PORT, TLS_PORT = 3389, 3636
 PAGED_ONLY = "size.soft=500 size.hard=500 size.pr=unlimited size.prtotal=unlimited"
 
