@@ -13,6 +13,7 @@
 #include "base/util/hashmap.h"
 #include "base/util/list.h"
 #include "base/util/span.h"
+#include "base/util/strbuf.h"
 #include "node/im/schedule/scheduler.h"
 #include "node/im/session/session.h"
 #include "node/xmpp/core/xmpp_login.h"
@@ -69,9 +70,9 @@ struct xmpp_flow {
     uint64_t counted;     /* inbound stanzas of the session */
     bool is_ack_owed;     /* the last reply to the client's <r/> did not cover everything */
     bool is_asked;        /* our <r/> or ping is unanswered */
-    bool needs_ping;      /* for a message that no ping has followed yet */
     bool is_ask_soon;     /* `ask` was set for a stanza that needs its acknowledgement */
-    uint64_t pinged_seq;  /* the last stanza before the unanswered ping */
+    uint32_t unpinged;    /* messages that no ping has followed yet */
+    struct strbuf pings;  /* of uint64_t: the last stanza before each unanswered ping */
     uint64_t drained_seq; /* the last stanza that TCP has acknowledged */
     struct wheel_timer answer; /* deadline for answering the client's <r/> */
     struct wheel_timer ask;    /* our <r/> is due, or its answer is overdue */

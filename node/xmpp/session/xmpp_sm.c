@@ -1,10 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/xmpp/session/xmpp_sm.h"
 
+#include <string.h>
+
 #include "base/event/loop.h"
 #include "base/sys/metric.h"
 #include "base/util/arena.h"
 #include "base/util/cleanup.h"
+#include "base/util/macros.h"
 #include "node/im/core/im.h"
 #include "node/im/core/packet.h"
 #include "node/im/message/early_delivery.h"
@@ -54,7 +57,7 @@ void xmpp_sm_will_write(struct xmpp_session *f, const struct packet *p)
     const bool is_stored = p->index || early_delivery_is(p);
 
     if (!f->flow.is_on && is_stored && p->kind <= PACKET_CHAT && !p->has_no_content)
-        f->flow.needs_ping = true;
+        f->flow.unpinged++;
 }
 
 /* The ping bypasses the session's queue, which may be waiting for its answer. It is a
@@ -63,14 +66,16 @@ static void flow_ping(struct xmpp_session *f)
 {
     CLEANUP(strbuf_done) struct strbuf out = {0};
 
-    if (!f->session || !f->flow.needs_ping || f->flow.is_asked)
+    if (!f->session || f->flow.unpinged < (f->flow.is_asked ? XMPP_SM_PING_COUNT : 1))
         return;
+    const uint64_t seq = session_sent(f->session);
     flow_render_get(f, SPAN(FLOW_PING_ID), flow_info_query, &out);
     stream_channel_write(f->channel, 0, strbuf_span(&out));
-    f->flow.needs_ping = false;
+    strbuf_add(&f->flow.pings, span_of(&seq, sizeof(seq)));
+    if (!f->flow.is_asked) /* the oldest ping sets the deadline */
+        flow_set(f, &f->flow.ask, im_worker_settings(f->worker)->answer_within_ms);
+    f->flow.unpinged = 0;
     f->flow.is_asked = true;
-    f->flow.pinged_seq = session_sent(f->session);
-    flow_set(f, &f->flow.ask, im_worker_settings(f->worker)->answer_within_ms);
 }
 
 void xmpp_sm_drained(struct xmpp_session *f, uint64_t seq)
@@ -82,14 +87,19 @@ void xmpp_sm_drained(struct xmpp_session *f, uint64_t seq)
 
 void xmpp_sm_answered(struct xmpp_session *f, struct span id)
 {
-    if (!f->session || f->flow.is_on || !f->flow.is_asked ||
-        !span_equal(id, SPAN(FLOW_PING_ID)))
-        return;
-    const bool is_all = !f->flow.needs_ping && f->flow.drained_seq > f->flow.pinged_seq;
-    const uint64_t seq = is_all ? f->flow.drained_seq : f->flow.pinged_seq;
+    uint64_t seq = 0;
 
-    f->flow.is_asked = false;
-    flow_cancel(f, &f->flow.ask);
+    if (!f->session || f->flow.pings.size == 0 || !span_equal(id, SPAN(FLOW_PING_ID)))
+        return;
+    memcpy(&seq, f->flow.pings.data, sizeof(seq));
+    strbuf_consume(&f->flow.pings, sizeof(seq));
+    f->flow.is_asked = f->flow.pings.size > 0;
+    if (f->flow.is_asked)
+        flow_set(f, &f->flow.ask, im_worker_settings(f->worker)->answer_within_ms);
+    else
+        flow_cancel(f, &f->flow.ask);
+    if (!f->flow.is_asked && f->flow.unpinged == 0)
+        seq = MAX(seq, f->flow.drained_seq);
     flow_ping(f);
     session_delivered(f->session, seq);
 }
@@ -209,7 +219,7 @@ static void flow_ask_later(struct xmpp_session *f)
 
 void xmpp_sm_wrote(struct xmpp_session *f)
 {
-    if (f->flow.is_asked || !f->session)
+    if (!f->session || (f->flow.is_on && f->flow.is_asked))
         return;
     if (!f->flow.is_on)
         flow_ping(f);
@@ -275,13 +285,16 @@ void xmpp_sm_stop(struct xmpp_session *f)
     flow_cancel(f, &f->flow.answer);
     flow_cancel(f, &f->flow.ask);
     flow_cancel(f, &f->silence);
+    strbuf_done(&f->flow.pings);
     f->flow.is_on = false;
 }
 
 void xmpp_sm_start(struct xmpp_session *f, bool is_resumable, uint64_t h)
 {
     flow_cancel(f, &f->flow.ask); /* the first <a/> covers what a ping would confirm */
-    f->flow.is_asked = f->flow.needs_ping = false;
+    strbuf_done(&f->flow.pings);
+    f->flow.unpinged = 0;
+    f->flow.is_asked = false;
     f->flow.is_on = true;
     f->flow.is_resumable = is_resumable;
     f->flow.counted = h;

@@ -10,7 +10,8 @@
  *
  * Without stream management, TCP's acknowledgement confirms a stanza. But it may come from a
  * proxy. So a ping follows each stored message with content, and takes the place of <r/>. The
- * client's answer, or the end of its stream, confirms the message.
+ * client's answer, or the end of its stream, confirms the message. A backlog has a ping after
+ * every few messages, and each answer renews the deadline, so a slow reader stays connected.
  *
  * Threads: the user's worker. */
 #pragma once
@@ -27,6 +28,7 @@ enum {
     XMPP_SM_ASK_MS = 1000,
     XMPP_SM_JITTER_MS = 8000, /* a late <r/> comes up to this much earlier */
     XMPP_SM_ASK_COUNT = 32,   /* unacknowledged stanzas that trigger <r/> at once */
+    XMPP_SM_PING_COUNT = 8,   /* messages that get a ping while earlier ones are unanswered */
 };
 
 /* Call once the stream channel is joined. */

@@ -365,6 +365,28 @@ static void only_an_answered_ping_confirms_an_unarchived_message(void **state)
     assert_int_equal(times_written("<body>second<"), 1);
 }
 
+static void a_slow_reader_confirms_a_backlog_in_steps(void **state)
+{
+    (void)state;
+    use_pings(true);
+    receive("first");
+    for (int i = 0; i < XMPP_SM_PING_COUNT; i++)
+        receive("read");
+    for (int i = 0; i < XMPP_SM_PING_COUNT + 1; i++)
+        receive("waiting");
+    for (int i = 0; i < 2; i++) {
+        pass(OVERDUE_MS * 3 / 4);
+        xmppclient_send(&a, "<iq type='result' id='confirm-delivery'/>");
+    }
+    pass(OVERDUE_MS * 3 / 4);
+    assert_false(a.is_shut);
+    pass(OVERDUE_MS / 4);
+    xmppclient_wants(&a, "<connection-timeout ");
+    log_in_again(false);
+    assert_int_equal(times_written("<body>read<"), 0);
+    assert_int_equal(times_written("<body>waiting<"), XMPP_SM_PING_COUNT + 1);
+}
+
 /* Its confirmation would take the message from the inbox. */
 static void a_ping_follows_a_received_carbon(void **state)
 {
@@ -487,6 +509,7 @@ int main(void)
         ROW(an_ack_is_requested_when_the_window_reopens),
         ROW(a_missing_ack_detaches_the_session),
         ROW(only_an_answered_ping_confirms_an_unarchived_message),
+        ROW(a_slow_reader_confirms_a_backlog_in_steps),
         ROW(a_ping_follows_a_received_carbon),
         ROW(an_error_answers_the_ping),
         ROW(the_end_of_the_stream_confirms_without_an_answer),
