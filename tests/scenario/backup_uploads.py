@@ -152,7 +152,7 @@ def a_trial_upgrade_can_be_restored_into_release_0_6_0():
         files = share(node, "alice", 600_000)
         node.build = new  # only presencectl, so far
         early = node.ctl("cluster", "backup", *file_of(node, "early"), may_fail=True)
-        says(early, DEGRADED, "release cannot send them")
+        says(early, DEGRADED, "release cannot send them", "copy uploads/")
         node.stop()
         node.write_config("defer_upgrade: true\n")
         source, bare = file_of(node.start(), "backup"), file_of(node, "bare")

@@ -39,7 +39,9 @@ void cli_backup_advance(struct cli_backup_progress *p, uint64_t done)
 void cli_backup_warn_of_gap(const Admin__Backup *backup)
 {
     if (backup->upload_gap[0])
-        cli_output_error("take a new backup once all nodes run and `check disk` passes",
+        cli_output_error(backup->has_uploads
+                             ? "take a new backup once all nodes run and `check disk` passes"
+                             : "until the node is upgraded, copy uploads/ from each data_dir",
                          "warning: the backup may lack uploaded files: %s", backup->upload_gap);
 }
 
