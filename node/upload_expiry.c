@@ -18,6 +18,7 @@
 #include "node/held_uploads.h"
 #include "replication/read/read_compliance.h"
 #include "replication/read/read_cursor.h"
+#include "replication/read/read_defaults.h"
 #include "replication/read/read_expiry.h"
 #include "replication/read/read_upload.h"
 #include "replication/replica.h"
@@ -140,7 +141,8 @@ static void upload_expiry_due(struct wheel_timer *timer, void *arg)
         return;
     }
     f->skipped_us = upload_expiry_skipped_us(f);
-    f->is_for_unarchived = settings.upload_keep_days == 0;
+    f->is_for_unarchived = settings.upload_keep_days == 0 &&
+                           read_defaults_are_present(replica_view(f->config.replica)) == 1;
     f->before_us = read_expiry_erasable_us(
         replica_view(f->config.replica),
         f->is_for_unarchived ? READ_EXPIRY_ARCHIVES : READ_EXPIRY_FILES,

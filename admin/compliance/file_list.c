@@ -63,7 +63,7 @@ static const char *list_state(const struct statedb_view *view, const Store__Uplo
         return "unknown";
     cluster_settings_get(&settings, view);
     const uint32_t days =
-        read_upload_days(row, settings.upload_keep_days, settings.archive_days);
+        read_upload_days(view, row, settings.upload_keep_days, settings.archive_days);
     return days > 0 && row->stamp_us + days * UTC_TIME_DAY_US < monoclock_earliest_us()
                ? "expired"
                : "available";

@@ -30,10 +30,12 @@ bool read_upload_is_unarchived(const Store__UploadRow *row)
     return read_upload_is_own(row) && row->size > 0 && !row->is_archived && !row->peer_room[0];
 }
 
-uint32_t read_upload_days(const Store__UploadRow *row, uint32_t keep_days,
-                          uint32_t archive_days)
+uint32_t read_upload_days(const struct statedb_view *view, const Store__UploadRow *row,
+                          uint32_t keep_days, uint32_t archive_days)
 {
-    return keep_days == 0 && read_upload_is_unarchived(row) ? archive_days : keep_days;
+    if (keep_days > 0 || archive_days == 0 || !read_upload_is_unarchived(row))
+        return keep_days;
+    return read_defaults_are_present(view) == 0 ? 0 : archive_days;
 }
 
 char *read_upload_uploader(const struct statedb_view *view, const Store__UploadRow *row,

@@ -46,9 +46,10 @@ bool read_upload_is_own(const Store__UploadRow *row);
  * takes it along. row may be NULL. */
 bool read_upload_is_unarchived(const Store__UploadRow *row);
 
-/* The age in days at which the file expires, by upload.keep_days and archive.days; 0: never. */
-uint32_t read_upload_days(const Store__UploadRow *row, uint32_t keep_days,
-                          uint32_t archive_days);
+/* The age in days at which the file expires, by upload.keep_days and archive.days; 0: never.
+ * archive.days applies only once the cluster has the present defaults. */
+uint32_t read_upload_days(const struct statedb_view *view, const Store__UploadRow *row,
+                          uint32_t keep_days, uint32_t archive_days);
 
 /* The uploader's address now, in the arena; "" if that is not known. row may be NULL. */
 char *read_upload_uploader(const struct statedb_view *view, const Store__UploadRow *row,

@@ -14,6 +14,7 @@ import uploads
 from archive_query import query, texts
 from cases import case, expect, wait_for
 from clusterwork import REFUSED, Writer, says
+from node_time import move_time
 from provisioning import ctl_json, findings, uds_url, web_session
 from released import RELEASE_0_6_0, released_build
 from server import DOMAIN, Cluster, Server
@@ -135,6 +136,26 @@ def a_cluster_with_the_opt_in_values():
         expect(not weaker(n1), weaker(n1))
         expect(status_of(n1, restored) == 200, "the upgrade has undone a restore")
         expect("xmpp.client_ping" not in n1.ctl("config", "export").stdout)
+
+
+@case
+def a_trial_upgrade_keeps_files_that_were_to_last_forever():
+    with contextlib.closing(Server(has_clock=True)) as node:
+        new, node.build = node.build, released_build(RELEASE_0_6_0)
+        node.start().add_users("alice")
+        node.ctl("setting", "set", "upload.keep_days", 0)
+        node.ctl("setting", "set", "archive.days", 1, "--yes")
+        unsent = uploads.upload(node, signed_in(node, "alice"), b"unsent")
+        node.write_config("defer_upgrade: true\n")
+        upgrade(node, new)
+        move_time(node, 25 * 3600)
+        expect(status_of(node, unsent) == 200 and "available" in node.ctl("file", "list").stdout)
+        node.write_config()
+        upgrade(node, new)
+        move_time(node, 50 * 3600)
+        wait_for("404", lambda: status_of(node, unsent) == 404)
+        node.ctl("deleted", "erase", "--all", "--yes")
+        wait_for("its erasure", lambda: not uploads.stored(node, unsent).exists(), 60)
 
 
 @case

@@ -259,10 +259,10 @@ static bool get_is_expired(const struct upload_get *g)
     struct cluster_settings settings;
 
     cluster_settings_get(&settings, view);
-    if (settings.archive_days > 0 && read_upload(view, span_text(g->id), &row) < 0)
+    if (settings.archive_days > 0 && read_upload(view, span_of(g->id, sizeof(g->id)), &row) < 0)
         return true;
     const uint32_t days =
-        read_upload_days(row, settings.upload_keep_days, settings.archive_days);
+        read_upload_days(view, row, settings.upload_keep_days, settings.archive_days);
     return days > 0 && g->label.created_us + days * UTC_TIME_DAY_US < monoclock_earliest_us();
 }
 

@@ -157,11 +157,11 @@ static void only_a_file_without_an_archived_message_expires_with_the_archive(voi
     for (int is_sent = 0; is_sent < 2; is_sent++) {
         READ_OWNED Store__UploadRow *row = NULL;
         assert_int_equal(read_upload(store_view(s), SPAN(ID), &row), 1);
-        assert_int_equal(read_upload_days(row, 0, 90), is_sent ? 0 : 90);
-        assert_int_equal(read_upload_days(row, 30, 90), 30);
+        assert_int_equal(read_upload_days(store_view(s), row, 0, 90), is_sent ? 0 : 90);
+        assert_int_equal(read_upload_days(store_view(s), row, 30, 90), 30);
         put(STORE_ALICE "/a", STORE_BOB, "first", LINK);
     }
-    assert_int_equal(read_upload_days(NULL, 0, 90), 0);
+    assert_int_equal(read_upload_days(store_view(s), NULL, 0, 90), 0);
     store_close(s);
 }
 
