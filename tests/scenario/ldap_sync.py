@@ -97,7 +97,7 @@ def attributes_are_mapped_and_renames_keep_the_account():
     ended(unit.sync(), updated=1, unchanged=1)
     mary = user(node(), "mary")
     expect((mary["address"], mary["uuid"]) == (f"mary@{DOMAIN}", maria["uuid"]), mary)
-    expect("manager-secret" not in run("ldap", "show", unit.name, "-o", "json").stdout)
+    expect(MANAGER_PASSWORD not in run("ldap", "show", unit.name, "-o", "json").stdout)
     says(run("ldap", "update", unit.name, "--name", "other"), USAGE)
 
 
@@ -394,7 +394,7 @@ def a_hung_server_delays_only_its_own_requests():
     spare = new_slapd(person("hugo"))
     node().ctl("ldapauth", "update", "--server", hung.uri, "--server", spare.uri,
                "--ca-certificate", spare.ca, "--bind-dn", f"cn=manager,{SUFFIX}",
-               "--bind-password-stdin", stdin="manager-secret")
+               "--bind-password-stdin", stdin=MANAGER_PASSWORD)
     point("hung", "--server", hung.tls_uri)
     expect(plain("hugo", PASSWORD.format("hugo")) == "success", "no failover")
     node().ctl("ldap", "sync", "hung", "--no-wait")

@@ -28,7 +28,7 @@ from provisioning import ctl_json, findings, get_xml, login_of, web_session
 from public_site import CHAT, LOGIN, PublicSite
 from server import DOMAIN, PASSWORD, free_address, old_default
 from webwire import WebWire
-from wire import Wire, show
+from wire import Wire
 
 LIMIT = 8  # connections of one address
 BOB = ("PLAIN", f"\0bob\0{PASSWORD.format('bob')}")
