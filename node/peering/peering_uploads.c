@@ -5,9 +5,11 @@
 #include <uv.h>
 
 #include "base/sys/failed_read.h"
+#include "base/sys/monoclock.h"
 #include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
+#include "base/util/utc_time.h"
 #include "cluster/services/config/cluster_settings.h"
 #include "cluster/transfer/file_service.h"
 #include "node/xmpp/web/upload_put.h"
@@ -277,6 +279,19 @@ static bool uploads_is_lax(const struct peering_uploads *uploads, struct rpc_cal
            (is_upload && settings.scanner.url[0] && !read_peer_scans_files(peer));
 }
 
+/* A peer cannot tell that its copy has expired, because it does not know the file's message. */
+static bool uploads_is_expired(const struct statedb_view *view, const Store__UploadRow *row)
+{
+    struct cluster_settings settings;
+
+    if (!read_upload_is_own(row))
+        return false;
+    cluster_settings_get(&settings, view);
+    const uint32_t days =
+        read_upload_days(view, row, settings.upload_keep_days, settings.archive_days);
+    return days > 0 && row->stamp_us + days * UTC_TIME_DAY_US < monoclock_earliest_us();
+}
+
 static void uploads_check_file(const struct peering_uploads *uploads, struct rpc_call *call,
                                const Peering__UploadedFile *asked)
 {
@@ -287,7 +302,8 @@ static void uploads_check_file(const struct peering_uploads *uploads, struct rpc
 
     if (file_store_is_id(span_text(asked->id)))
         (void)read_upload(view, span_text(asked->id), &row);
-    state.is_removed = !read_upload_is_served(read_upload_state_of(view, row));
+    state.is_removed = !read_upload_is_served(read_upload_state_of(view, row)) ||
+                       uploads_is_expired(view, row);
     if (failed_read_since(mark)) {
         rpc_call_fail(call, RPC_STATUS_UNAVAILABLE, NULL, FAILED_READ_TEXT);
         return;

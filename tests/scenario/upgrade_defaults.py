@@ -10,6 +10,7 @@ import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
+import peers
 import uploads
 from archive_query import query, texts
 from cases import case, expect, wait_for
@@ -156,6 +157,38 @@ def a_trial_upgrade_keeps_files_that_were_to_last_forever():
         wait_for("404", lambda: status_of(node, unsent) == 404)
         node.ctl("deleted", "erase", "--all", "--yes")
         wait_for("its erasure", lambda: not uploads.stored(node, unsent).exists(), 60)
+
+
+@case
+def files_after_a_move_back_and_at_a_peer_of_0_6_0():
+    with (
+        contextlib.closing(Server(name="east", has_clock=True)) as east,
+        contextlib.closing(Server(name="west", pki=east.pki)) as west,
+    ):
+        new = east.build
+        east.build = west.build = released_build(RELEASE_0_6_0)
+        peers.peer(east.start(), west.start())
+        east.add_users("alice")
+        west.add_users("bob")
+        peers.wait_drained(west)
+        alice = signed_in(east, "alice")
+        alice.enable()
+        sent, unsent = (uploads.upload(east, alice, data) for data in (b"sent", b"unsent"))
+        alice.message(f"bob@{DOMAIN}", sent)
+        alice.wait_acknowledged(3)
+        alice.leave()
+        peers.wait_drained(east)
+        expect(status_of(west, unsent) == 200)
+        east.ctl("user", "move", "alice", "west")
+        back = ("user", "move", "alice", "east")
+        wait_for("the move back", lambda: west.ctl(*back, may_fail=True).returncode == 0, 60)
+        upgrade(east, new)
+        expect_safe(east)
+        expect(status_of(east, sent) == 200, "the upgrade has erased a moved user's file")
+
+        east.ctl("setting", "set", "archive.days", 1, "--yes")
+        move_time(east, 25 * 3600)
+        wait_for("404 at the peer", lambda: status_of(west, unsent) == 404, 30)
 
 
 @case

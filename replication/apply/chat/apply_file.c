@@ -267,15 +267,23 @@ void apply_file_restored(struct apply *a, const Store__MessageRow *m, uint64_t i
 /* ---- Files that were left behind ----------------------------------------------------------
  */
 
-/* If its uploader has moved, a message that is gone may be in an archive of a peer. */
+/* If its uploader has moved, a message that is gone may be in an archive of a peer. After a
+ * move back, it is here under another index. */
+static bool file_uploader_has_stayed(struct apply *a, const Store__UploadRow *row)
+{
+    const struct span uploader = span_text(read_upload_uploader(a->view, row, a->arena));
+    const Store__UserRow *user = file_is_of(a, row, uploader) ? apply_user(a, uploader) : NULL;
+
+    return user && user->created_us <= row->stamp_us;
+}
+
 static void file_catch_up(struct apply *a, const char *id, Store__UploadRow *row)
 {
     keyspace_number(&a->key, a->group, row->message);
     const Store__MessageRow *m = APPLY_GET(a, KEYSPACE_MESSAGES, store__message_row);
     if (m && m->is_retracted)
         file_follow(a, id, row, STORE__UPLOAD_REMOVAL__CAUSE__RETRACTED);
-    else if (!m && row->is_archived &&
-             file_is_of(a, row, span_text(read_upload_uploader(a->view, row, a->arena))))
+    else if (!m && row->is_archived && file_uploader_has_stayed(a, row))
         file_follow(a, id, row, STORE__UPLOAD_REMOVAL__CAUSE__DELETED);
 }
 
