@@ -9,7 +9,6 @@
 #include "replication/apply/peer/apply_peer.h"
 #include "replication/raft/level.h"
 #include "replication/read/read_defaults.h"
-#include "replication/read/read_upload.h"
 
 static bool defaults_is_set(struct apply *a, const char *name)
 {
@@ -26,6 +25,15 @@ static void defaults_set(struct apply *a, const char *name, const char *value)
     apply_setting_set(a, &set);
 }
 
+/* The log index from which files go with their messages. */
+static uint64_t defaults_follow_index(struct apply *a)
+{
+    keyspace_text(&a->key, a->group, SPAN("upload.follow_message"));
+    const Store__SettingRow *row = APPLY_GET(a, KEYSPACE_SETTINGS, store__setting_row);
+
+    return row && strcmp(row->value, "true") == 0 ? row->index : a->index;
+}
+
 void apply_defaults_switch(struct apply *a)
 {
     if (!apply_has_level(a, LEVEL_SAFE_DEFAULTS) || defaults_is_set(a, READ_DEFAULTS_MARK))
@@ -33,7 +41,7 @@ void apply_defaults_switch(struct apply *a)
     /* A new cluster's first NodeUp precedes its ClusterInit. */
     keyspace_cluster(&a->key, a->group, KEYSPACE_CLUSTER_ROW);
     const bool is_upgrade = apply_has(a, KEYSPACE_CLUSTER);
-    const bool has_left_files = is_upgrade && !read_upload_follows(a->view);
+    const uint64_t follow_index = defaults_follow_index(a);
     const struct read_grace former_grace = apply_grace(a);
 
     for (size_t n = 0; setting_history_at(n); n++) {
@@ -47,6 +55,6 @@ void apply_defaults_switch(struct apply *a)
     defaults_set(a, READ_DEFAULTS_MARK, "true");
     apply_grace_setting_changed(a, READ_GRACE_SETTING, former_grace);
     apply_peer_policy_changed(a); /* directory entries show two of the changed settings */
-    if (has_left_files)
-        apply_file_begin_scan(a);
+    if (is_upgrade)
+        apply_file_begin_scan(a, follow_index);
 }

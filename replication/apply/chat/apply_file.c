@@ -288,30 +288,33 @@ static void file_catch_up(struct apply *a, const char *id, Store__UploadRow *row
 }
 
 /* Looks at the rows from the key in a->key on, and notes where to continue. */
-static void file_scan(struct apply *a, size_t count)
+static void file_scan(struct apply *a, uint64_t before_index, size_t count)
 {
-    CLEANUP(strbuf_done) struct strbuf upper = {0};
+    CLEANUP(strbuf_done) struct strbuf upper = {0}, next = {0};
 
     keyspace_mention(&upper, a->group, SPAN(""), KEYSPACE_MENTION_UPLOAD, SPAN("\xff"));
     const struct apply_list found =
         apply_list_range(a, KEYSPACE_MENTIONS, strbuf_span(&upper), count + 1);
     for (size_t i = 0; i < MIN(found.count, count); i++) {
         Store__UploadRow *row = APPLY_UNPACK(a, found.rows[i].value, store__upload_row);
-        if (row && row->message)
+        if (row && row->message && row->index < before_index)
             file_catch_up(
                 a, apply_text(a, span_from(keyspace_text_at(found.rows[i].key, 1), 1)), row);
     }
     keyspace_cluster(&a->key, a->group, KEYSPACE_CLUSTER_FILE_SCAN);
-    if (found.count > count)
-        apply_put_bytes(a, KEYSPACE_CLUSTER, found.rows[count].key);
-    else
+    if (found.count <= count) {
         apply_delete(a, KEYSPACE_CLUSTER);
+        return;
+    }
+    strbuf_add(&next, found.rows[count].key);
+    strbuf_add_u64be(&next, before_index);
+    apply_put_bytes(a, KEYSPACE_CLUSTER, strbuf_span(&next));
 }
 
-void apply_file_begin_scan(struct apply *a)
+void apply_file_begin_scan(struct apply *a, uint64_t before_index)
 {
     keyspace_mention(&a->key, a->group, SPAN(""), KEYSPACE_MENTION_UPLOAD, SPAN(""));
-    file_scan(a, APPLY_FILE_SCAN_FIRST);
+    file_scan(a, before_index, APPLY_FILE_SCAN_FIRST);
 }
 
 void apply_file_scan_step(struct apply *a)
@@ -319,7 +322,8 @@ void apply_file_scan_step(struct apply *a)
     keyspace_cluster(&a->key, a->group, KEYSPACE_CLUSTER_FILE_SCAN);
     if (!apply_has(a, KEYSPACE_CLUSTER))
         return;
+    const struct span next = strbuf_span(&a->value);
     strbuf_clear(&a->key);
-    strbuf_add(&a->key, strbuf_span(&a->value));
-    file_scan(a, APPLY_FILE_SCAN_STEP);
+    strbuf_add(&a->key, span_first(next, next.size - sizeof(uint64_t)));
+    file_scan(a, keyspace_tail_u64(next, sizeof(uint64_t)), APPLY_FILE_SCAN_STEP);
 }

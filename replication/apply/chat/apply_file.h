@@ -46,6 +46,6 @@ void apply_file_retracted_at_peer(struct apply *a, const Peering__RetractedFiles
 void apply_file_restored(struct apply *a, const Store__MessageRow *m, uint64_t index);
 
 /* Before the switch to the present defaults, a file could outlast its message. The scan removes
- * those files, in steps. */
-void apply_file_begin_scan(struct apply *a);
+ * those files, in steps. It looks at the slots that were granted before the index. */
+void apply_file_begin_scan(struct apply *a, uint64_t before_index);
 void apply_file_scan_step(struct apply *a);

@@ -141,6 +141,7 @@ static void an_upgrade_removes_the_file_of_a_retracted_message(void **state)
     grant(ID);
     put(STORE_ALICE "/a", STORE_BOB, "first", LINK);
     put(STORE_ALICE "/a", STORE_BOB, "r1", RETRACT("first"));
+    store_set(s, "upload.follow_message", "true"); /* too late for this file */
     expect(READ_UPLOAD_VALID);
     (void)store_announce(s, 2, LEVEL_SAFE_DEFAULTS);
     for (unsigned n = 0; n < APPLY_TRIM_EVERY; n++)
