@@ -377,7 +377,7 @@ def import_odd_files():
 def import_large_file():
     file = server().folder / "odd.csv"
     # Long passwords: more than one call can carry, and one that nobody may have.
-    rows = [f"odd{i},{'p' * 900}x{i}" for i in range(2, 1402)]
+    rows = [f"odd{i},{i} owls fly {'p' * 900}" for i in range(2, 1402)]
     rows[7] = "odd9," + "p" * 3_000_000
     file.write_text("\n".join(rows))
     ctl(OK, "setting", "set", "auth.iterations", "4096")

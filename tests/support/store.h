@@ -44,6 +44,7 @@ struct store {
 static inline void store_add_hex(struct strbuf *out, struct span bytes)
 {
     for (size_t i = 0; i < bytes.size; i++)
+        /* NOLINTNEXTLINE(clang-analyzer-security.ArrayBound): an empty buffer has size 0 */
         strbuf_printf(out, "%02x", (unsigned char)bytes.ptr[i]);
 }
 

@@ -57,12 +57,12 @@ void cli_backup_print_summary(const struct cli_command *command, const char *wha
                          "no leader: the backup contains only this node's local state");
     if (cli_command_print(command, &brief))
         return;
-    (void)printf("%s %s: %s as of entry %llu, %s, %llu users, %s, %s uploaded files\n",
-                 command->args[0], what, backup->domain, (unsigned long long)backup->index,
-                 cli_output_time(time, backup->taken_us), (unsigned long long)backup->users,
-                 cli_output_bytes(size, backup->size),
-                 backup->has_uploads ? cli_output_number(uploads, backup->uploads)
-                                     : "without the");
+    (void)printf(
+        "%s %s: %s as of entry %llu, %s, %llu users, %s of database, %s uploaded files\n",
+        command->args[0], what, backup->domain, (unsigned long long)backup->index,
+        cli_output_time(time, backup->taken_us), (unsigned long long)backup->users,
+        cli_output_bytes(size, backup->size),
+        backup->has_uploads ? cli_output_number(uploads, backup->uploads) : "without the");
 }
 
 static int backup_report(const struct cli_command *command, const char *what,

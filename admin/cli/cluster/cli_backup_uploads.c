@@ -64,9 +64,9 @@ static int uploads_save_copy(struct uploads_saver *s, char *id, char *node,
         CLEANUP(cli_client_reply_done) struct cli_reply reply;
         const Admin__BackupUploadPiece *piece =
             CLI_TRY(s->command->client, BackupService_ReadUpload, &request, &reply);
-        *ret_outcome = reply.status == RPC_STATUS_OK          ? COPY_SAVED
-                       : reply.status == RPC_STATUS_NOT_FOUND ? COPY_DELETED
-                                                              : COPY_UNREADABLE;
+        *ret_outcome = reply.status == RPC_STATUS_OK ? COPY_SAVED : COPY_UNREADABLE;
+        if (reply.status == RPC_STATUS_NOT_FOUND)
+            *ret_outcome = COPY_DELETED;
         if (reply.status == RPC_STATUS_NOT_FOUND || reply.status == RPC_STATUS_ABORTED ||
             reply.status == RPC_STATUS_DATA_LOSS)
             return CLI_EXIT_OK;

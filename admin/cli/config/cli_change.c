@@ -125,17 +125,27 @@ static bool cli_change_set(struct cli_change *c, const Admin__SetSettingRequest 
     return cli_change_call(c, CLI_REQUEST(SettingService_Set, set));
 }
 
+/* A file of an earlier release may turn off a setting that is now always on. */
+static bool cli_change_is_retired_value(const struct config_file_item *item)
+{
+    return setting_history_retired(item->name) && item->value &&
+           object_value_boolean(span_text(item->value)) == 0;
+}
+
+static bool cli_change_skip_retired(const struct cli_change *c, const char *name)
+{
+    const struct setting_history *row = setting_history_retired(name);
+
+    if (c->is_dry) /* the first of the two passes */
+        cli_output_error(NULL, "warning: %s is retired, and always %s; otherwise %s", row->name,
+                         row->present, row->risk);
+    return true;
+}
+
 static bool cli_change_setting(struct cli_change *c, const struct config_file_item *item)
 {
     Admin__GetSettingRequest get = ADMIN__GET_SETTING_REQUEST__INIT;
     Admin__SetSettingRequest set = ADMIN__SET_SETTING_REQUEST__INIT;
-    const struct setting_history *retired = setting_history_retired(item->name);
-    if (retired && item->value && object_value_boolean(span_text(item->value)) == 0) {
-        if (c->is_dry) /* the first of the two passes */
-            cli_output_error(NULL, "warning: %s is retired, and always %s; otherwise %s",
-                             retired->name, retired->present, retired->risk);
-        return true;
-    }
     get.name = set.name = item->name;
     const Admin__Setting *now =
         CLI_CONFIG_CALL(c->command, SettingService_Get, &get, c->arena, &c->reply);
@@ -377,8 +387,11 @@ bool cli_change_item(struct cli_change *c, struct config_file_item *item)
     const struct object_kind *kind = item->kind;
     Admin__ObjectRequest get = ADMIN__OBJECT_REQUEST__INIT;
     struct cli_change_object o = {.kind = kind};
+    if (item->group)
+        return cli_change_group(c, item);
     if (!kind)
-        return item->group ? cli_change_group(c, item) : cli_change_setting(c, item);
+        return cli_change_is_retired_value(item) ? cli_change_skip_retired(c, item->name)
+                                                 : cli_change_setting(c, item);
     get.name = item->name;
     if (!c->is_empty)
         o.now = cli_config_call(c->command, cli_client_method(kind->service, "Get"), &get.base,

@@ -29,7 +29,7 @@ void directory_census_count(struct directory_census *census, struct span address
                             struct directory_login_facts facts, enum directory_census_step step)
 {
     const unsigned lacking =
-        facts.verifier_kinds ? SCRAM_VERIFIER_ALL & ~facts.verifier_kinds : 0;
+        facts.verifier_kinds ? SCRAM_VERIFIER_ALL & ~(unsigned)facts.verifier_kinds : 0U;
     const struct span name = address_domain_of(address);
     struct directory_census_domain *d = census->domains;
 

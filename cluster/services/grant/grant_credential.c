@@ -76,6 +76,7 @@ enum rpc_role grant_credential_cap(enum rpc_role role, enum rpc_role owner_role)
         return owner_role == RPC_ROLE_ADMIN ? role : RPC_ROLE_UNSET;
     if (role == RPC_ROLE_SENDER)
         return owner_role >= RPC_ROLE_HELPDESK ? role : RPC_ROLE_UNSET;
+    /* NOLINTNEXTLINE(readability-suspicious-call-argument): the owner's role comes first */
     if (rpc_table_includes(owner_role, role))
         return role;
     /* Neither of auditor and help desk includes the other. */

@@ -30,6 +30,7 @@
 #include "replication/raft/level.h"
 #include "replication/read/read_compliance.h"
 #include "replication/read/read_node.h"
+#include "replication/read/read_upload.h"
 #include "replication/replica.h"
 
 /* A download in progress:
