@@ -98,7 +98,7 @@ def grpcurl_lists_and_calls():
         )
         grpcurl(
             "presenced.admin.v1.UserService/Create",
-            options=("-d", '{"user": "erin", "password": "x"}'),
+            options=("-d", '{"user": "erin", "password": "4 owls fly"}'),
         )
         users = json.loads(grpcurl("presenced.admin.v1.UserService/List"))["users"]
         expect(users[0]["user"].startswith("erin@"), users)

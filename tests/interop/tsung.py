@@ -61,7 +61,7 @@ def people_come_and_go():
     server = Server().start()
     try:
         users = server.folder / "users.csv"
-        users.write_text("".join(f"u{i},{i}-owls-fly\n" for i in range(1, PEOPLE + 1)))
+        users.write_text("".join(f"u{i},owls-fly-{i}\n" for i in range(1, PEOPLE + 1)))
         server.ctl("user", "import", users)
         seen = statistics(run(server, seconds))
         print("#", dict(seen), flush=True)

@@ -20,7 +20,7 @@
     <option type="ts_jabber" name="userid_max" value="$people"/>
     <option type="ts_jabber" name="domain" value="$domain"/>
     <option type="ts_jabber" name="username" value="u"/>
-    <option type="ts_jabber" name="passwd" value="p"/>
+    <option type="ts_jabber" name="passwd" value="owls-fly-"/>
   </options>
   <sessions>
     <session probability="100" name="talk" type="ts_jabber" bidi="true">

@@ -389,12 +389,12 @@ def password_login_reload_and_password_change():
         chat.choose(page, "#me", "Settings")
         page.press("dialog", "Change password")
         for current in ("wrong", PASSWORD.format("alice")):
-            new = {"New password": "n<ew&", "Repeat the new password": "n<ew&"}
+            new = {"New password": "n<ew& owls", "Repeat the new password": "n<ew& owls"}
             page.fill("dialog form", {"Current password": current, **new})
             page.press("dialog form", "Change password")
             page.see("[role=alert]", "is wrong" if current == "wrong" else "was changed")
         s.n1.ctl("setting", "set", "auth.plain", "false")  # so this login uses SCRAM
-        chat.log_in(page, ALICE, "n<ew&", stays=True)
+        chat.log_in(page, ALICE, "n<ew& owls", stays=True)
         s.n1.ctl("setting", "set", "auth.plain", "true")
         tab = page.new_tab(chat.url(s.n2.address))
         for one in (tab, page, tab):  # they share the FAST token
