@@ -185,7 +185,6 @@ def deployment_by_the_console_alone():
         )
         for page in (central, telephony):
             page.see("[data-step=sync]", "1 created")
-            step(page, "recommended", "Apply")
             page.gone(".badge", "To do")
         site.expect_working()
         inspect(central, "deployment-done")
