@@ -26,7 +26,7 @@ static void standard_values(void **state)
     assert_int_equal(parse((const char *const[]){"chat", NULL}, &o), 0);
     assert_string_equal(o.scenario, "chat");
     assert_string_equal(o.address, "127.0.0.1");
-    assert_string_equal(o.password, "bench");
+    assert_string_equal(o.password, "load-owl-7");
     assert_int_equal(o.port, 5222);
     assert_int_equal(o.warmup_ms, 1000);
     assert_int_equal(o.limit_ms, 300000);
