@@ -281,7 +281,7 @@ static void keysync_fetched(const struct telephony_remote_reply *reply, void *ar
     if (reply->status == TELEPHONY_REMOTE_OK)
         now.gets_profile = is_writable && keysync_send_profile(run->sync, old, &arena);
     if (is_writable && phone_setup_gateway(replica_view(services->replica), old, &arena))
-        phone_destinations_update(services, old);
+        phone_destinations_update(services, &run->sync->client, old);
     now.status = arena_text(&arena, span_text(telephony_remote_status_name(status)));
     now.reason = utf8_printable(strbuf_span(&reason).ptr, &arena);
     if (status == TELEPHONY_REMOTE_OK)

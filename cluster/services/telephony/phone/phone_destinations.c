@@ -8,7 +8,6 @@
 #include "base/util/mem.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/telephony/telephony_remote.h"
-#include "cluster/services/telephony/telephony_sync.h"
 #include "proto/rpc/rpc_message.h"
 #include "proto/xml/xml_builder.h"
 #include "replication/read/read_node.h"
@@ -19,6 +18,7 @@ enum { DESTINATIONS_TIMEOUT_MS = 5000, DESTINATIONS_TRUNKS_MAX = 32 };
 /* Goes through the trunks of one cluster, a request at a time. */
 struct destinations_run {
     struct services_context *services;
+    struct http_client *const *client;
     struct arena arena;
     const Admin__TelephonyCluster *cluster;
     const char *trunks[DESTINATIONS_TRUNKS_MAX];
@@ -128,10 +128,8 @@ static void destinations_end(struct destinations_run *run)
 static void destinations_ask(struct destinations_run *run, const char *operation,
                              const char *arguments, telephony_remote_fn answered)
 {
-    struct http_client *client = telephony_sync_client(run->services);
-
-    if (client)
-        telephony_remote_ask(client, run->cluster, operation, arguments,
+    if (*run->client)
+        telephony_remote_ask(*run->client, run->cluster, operation, arguments,
                              DESTINATIONS_TIMEOUT_MS, answered, run);
     else
         destinations_end(run);
@@ -196,6 +194,7 @@ static void destinations_trunks_listed(const struct telephony_remote_reply *repl
 }
 
 void phone_destinations_update(struct services_context *services,
+                               struct http_client *const *client,
                                const Admin__TelephonyCluster *cluster)
 {
     CLEANUP(strbuf_wipe) struct strbuf packed = {0};
@@ -209,6 +208,7 @@ void phone_destinations_update(struct services_context *services,
         return;
     }
     run->services = services;
+    run->client = client;
     run->cluster = (const Admin__TelephonyCluster *)copy;
     destinations_ask(run, "listSipTrunk",
                      "<searchCriteria><name>%</name></searchCriteria>"

@@ -12,11 +12,14 @@
 #include "presenced/store/v1/store.pb-c.h"
 #include "proto/rpc/object/kinds_telephony.h"
 
+struct http_client;
 struct services_context;
 struct xml_builder;
 
-/* Starts the AXL requests; the cluster is copied. A failure is logged. */
+/* Starts the AXL requests; the cluster is copied. A failure is logged. *client is read for each
+ * request, and is NULL once the node is stopping. */
 void phone_destinations_update(struct services_context *services,
+                               struct http_client *const *client,
                                const Admin__TelephonyCluster *cluster);
 
 /* The host by which a trunk reaches the node; NULL if the node is removed or serves no SIP. */
