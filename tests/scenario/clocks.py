@@ -311,8 +311,7 @@ def retention_goes_on_after_a_confirmation():
 @case
 def a_time_that_release_0_3_0_left_in_the_future_is_repaired():
     with contextlib.closing(Server(has_clock=True)) as node:
-        current, program = node.build, node.program
-        node.build, node.program = released_build(RELEASE_0_3_0), "presenced"
+        current, node.build = node.build, released_build(RELEASE_0_3_0)
         chat = Chat(node.start())
         node.ctl("setting", "set", "compliance.record_all", "true")
         chat.say(node)
@@ -321,7 +320,7 @@ def a_time_that_release_0_3_0_left_in_the_future_is_repaired():
         stuck = [chat.say(node) for _ in range(3)]
         expect(node.ctl("node", "token", may_fail=True).returncode != 0)
         node.stop()
-        node.build, node.program = current, program
+        node.build = current
         node.start()
         stuck.append(chat.say(node))
         expect(chat.misdated(node) == stuck and "clock.log" in findings(node), findings(node))

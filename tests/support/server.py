@@ -102,6 +102,7 @@ class Server:
         self.notified, self.notices_lock = [], threading.Lock()  # of all its processes
         self.is_serving = False
         self.program = "presenced"
+        self.uses_jemalloc = True
         self.is_formed = False
         self.settings = settings or {}
         self.environment = dict(SANITIZER_OPTIONS)
@@ -140,8 +141,11 @@ class Server:
 
     def drop_jemalloc(self):
         """Only the release build has it. It asks for the time before libfaketime is ready."""
-        if self.build.name == "release":
-            self.program = "presenced_libc"
+        self.uses_jemalloc = False
+
+    def executable(self):
+        is_replaced = not self.uses_jemalloc and self.build.name == "release"
+        return self.build / ("presenced_libc" if is_replaced else self.program)
 
     def turn_clock(self, seconds):
         """From the next second on its clock is off by so much."""
@@ -197,7 +201,7 @@ tls:
         with open(self.log, "ab") as log:
             self.process = NodeProcess(
                 self.name, self.tail,
-                [*place, str(self.build / self.program), "--config", str(self.config)], stdout=log,
+                [*place, str(self.executable()), "--config", str(self.config)], stdout=log,
                 stderr=log, stdin=subprocess.DEVNULL,
                 env={**os.environ, **self.environment, "NOTIFY_SOCKET": f"{self.folder}/notify"})
 

@@ -215,7 +215,7 @@ def save(name, recipe):
     with cluster_at(recipe.number, SAVED_S) as cluster:
         n1, _, n3 = cluster.nodes
         for node in cluster.nodes:
-            node.build, node.program = released_build(RELEASES[recipe.level]), "presenced"
+            node.build = released_build(RELEASES[recipe.level])
             node.start() if node is n1 else node.join(n1)
         cluster.wait_well()
         add_people(n3, recipe.level)
