@@ -440,6 +440,7 @@ def sip_trunk():
         "--destination",
         f"{relay.address}:{relay.port}",
         "--publish",
+        "--transport=tcp",
     )
     states = itertools.cycle(["busy", "idle"])
 
