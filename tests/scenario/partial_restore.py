@@ -211,7 +211,9 @@ def backups_of_every_release_are_read():
             source = back_up(node)
             node.stop()
             node.build = current
-            remove_and_restore(node.start(), source)
+            node.start().insist("setting", "set", "deletion.grace_days", 0, "--yes")
+            node.end_former_grace(NO_GRACE)
+            remove_and_restore(node, source)
 
 
 @case
