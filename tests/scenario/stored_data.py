@@ -140,20 +140,36 @@ def check_backup(files, facts):
         expect_offline_messages(node, facts["early"])
 
 
-def add_case(kind, name, check):
-    def opens_whole():
-        files = read_archive(name)
-        check(files, json.loads(files["facts.json"]))
-
-    opens_whole.__name__ = f"{kind}_of_" + re.sub(r"\W", "_", name)
-    case(opens_whole)
+def open_saved(name, check):
+    print(f"# {name}", flush=True)
+    files = read_archive(name)
+    check(files, json.loads(files["facts.json"]))
 
 
-for minor in range(1, len(RELEASES) + 1):
-    add_case("directories", f"0.{minor}.0", check_directories)
-    add_case("backup", f"0.{minor}.0", check_backup)
-add_case("directories", "0.6.0-deferred", check_directories)  # at level 4
-add_case("directories", "0.6.0-lost-member", check_directories)  # at level 2
+def open_every_release(check):
+    for minor in range(1, len(RELEASES) + 1):
+        open_saved(f"0.{minor}.0", check)
+
+
+@case
+def directories_of_every_release():
+    open_every_release(check_directories)
+
+
+@case
+def backups_of_every_release():
+    open_every_release(check_backup)
+
+
+@case
+def directories_of_an_upgrade_deferred_at_level_4():
+    open_saved("0.6.0-deferred", check_directories)
+
+
+@case
+def directories_that_a_lost_member_holds_at_level_2():
+    open_saved("0.6.0-lost-member", check_directories)
+
 
 if __name__ == "__main__":
     sys.exit(cases.main())
