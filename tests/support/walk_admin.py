@@ -196,7 +196,7 @@ def restore_settings(site, rng, kept=0):
     while len(site.settings) > kept:
         is_at_peer, name = next(iter(site.settings))
         value = STANZA_MAX if name == "xmpp.stanza_max" else "--default"
-        site.insist(site.node(rng, is_at_peer), "setting", "set", name, value)
+        site.insist(site.node(rng, is_at_peer), "setting", "set", name, value, "--yes")
         del site.settings[is_at_peer, name]
 
 
@@ -204,7 +204,7 @@ def setting(site, rng):
     restore_settings(site, rng, CHANGED_SETTINGS_MAX - 1)
     name, limits = rng.choice(sorted(values.setting_limits().items()))
     value, is_at_peer = rng.choice(limits), rng.random() < 0.2
-    site.admin(site.node(rng, is_at_peer), "setting", "set", name, value)
+    site.admin(site.node(rng, is_at_peer), "setting", "set", name, value, "--yes")
     site.settings[is_at_peer, name] = value
 
 

@@ -73,7 +73,7 @@ def extension(rng, size):
 def setting_limits():
     """{name: its lowest and highest value, or all its choices}, from the reference."""
     page = (ROOT / "docs/reference/settings.md").read_text()
-    rows = re.findall(r"^\| `([\w.]+)` \|[^|]*\|[^|]*\| (\w[^|]*) \|", page, re.M)
+    rows = re.findall(r"^\| `([\w.]+)` \|[^|]*\| (\w[^|]*) \|", page, re.M)
     return {
         setting: re.split(r"\.\.|, ", values)
         for setting, values in rows
