@@ -34,7 +34,7 @@ set_target_properties(presenced_libc PROPERTIES EXCLUDE_FROM_ALL ON)
 add_library(failing_sync MODULE EXCLUDE_FROM_ALL tests/support/failing_sync.c)
 target_compile_options(failing_sync PRIVATE ${our_warnings})
 
-# Preloaded into a node for which days are to pass (tests/support/node_time.py).
+# Preloaded into a node for which days are to pass (tests/support/faults/node_time.py).
 add_library(passing_time MODULE EXCLUDE_FROM_ALL tests/support/passing_time.c)
 target_compile_options(passing_time PRIVATE ${our_warnings})
 

@@ -26,7 +26,7 @@ from google.protobuf import descriptor_pb2  # type: ignore[import-untyped]
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 OUTPUT = "core/messages.ts"  # in the console's folder
 # The fields of configuration objects that replies omit. The descriptors do not mark them;
-# tests/scenario/console.py compares this table with a node's OpenAPI document.
+# tests/scenario/console/console.py compares this table with a node's OpenAPI document.
 WRITE_ONLY = {
     "AppUser": ("password",),
     "AuditSyslog": ("clientKey",),

@@ -14,8 +14,8 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 import machine
 from cases import case, expect
-from provisioning import web_session
 from server import DOMAIN, ROOT, Server
+from telephony.provisioning import web_session
 
 USERS = int(os.environ.get("PRESENCED_BENCH_USERS", "75000"))
 LIMIT_MS, GROWTH = 20, 2  # the targets

@@ -24,17 +24,17 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 import archive_undo
 import bystanders
-import damage
 import machine
 import regression
 import sentences
-from archive_query import WORDS, query
+from admin.jobs import document
 from archive_site import LIMIT_S, Site, store_size
 from cases import expect, wait_for
-from jobs import document
-from released import PREVIOUS, RELEASE_0_2_0, released_build
+from faults import damage
+from messages.archive_query import WORDS, query
+from release.released import PREVIOUS, RELEASE_0_2_0, released_build
 from server import ROOT
-from sip_site import metric
+from sip.sip_site import metric
 from wire import show
 
 CURRENT = "current"

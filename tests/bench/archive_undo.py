@@ -5,10 +5,10 @@ import random
 import statistics
 import time
 
-from archive_query import query
 from archive_site import LIMIT_S, cache_files
 from cases import expect, wait_for
-from node_time import pass_time
+from faults.node_time import pass_time
+from messages.archive_query import query
 from server import Server
 
 DAY_S, HIDDEN_SHARE = 86400, 0.8

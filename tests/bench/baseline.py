@@ -14,7 +14,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 from bench_report import number
 from figures import Target
 from regression import TOLERANCE
-from released import PREVIOUS
+from release.released import PREVIOUS
 from xmpp import OUT
 
 SIDES = ("baseline", "current", "tenth")

@@ -13,7 +13,7 @@ from typing import Any
 
 import regression
 from server import ROOT, Cluster
-from sip_site import metric
+from sip.sip_site import metric
 
 GROUP = 101  # everybody has 100 contacts
 SETTLE_MAX_S, IDLE_S = 60, 0.1

@@ -16,7 +16,7 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 import machine
 import regression
-from jobs import document, ended
+from admin.jobs import document, ended
 from server import ROOT, Cluster
 
 VERBS = {"insert": "created", "update": "updated", "delete": "deleted"}

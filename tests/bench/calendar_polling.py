@@ -14,10 +14,10 @@ import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
-from calendars import Graph
 from cases import case, expect, wait_for
-from provisioning import ctl_json
 from server import Cluster
+from sip.calendars import Graph
+from telephony.provisioning import ctl_json
 
 USERS = int(os.environ.get("PRESENCED_BENCH_USERS", "75000"))
 POLL_S = 300  # the default interval, which one round must fit into

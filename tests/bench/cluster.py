@@ -33,7 +33,7 @@ from ejabberd_cluster import EjabberdCluster
 from figures import Figures
 from load_run import GROUPS, Load
 from nodes import Nodes, kept_folder
-from released import PREVIOUS, released_build
+from release.released import PREVIOUS, released_build
 from under_test import ROOT, Place
 from xmpp import OUT, ended, line, say, tap, version
 

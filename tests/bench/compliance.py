@@ -22,12 +22,12 @@ import cases
 import machine
 from cases import case, expect
 from cluster import Room
+from compliance.postgresql import PostgreSQL
 from figures import FAULTS
 from load_run import Load
 from nodes import Nodes
-from postgresql import PostgreSQL
-from provisioning import ctl_json, findings
 from server import ROOT
+from telephony.provisioning import ctl_json, findings
 
 USERS, CPU_FACTOR_MAX, COPY_SHARE_MIN = 200, 1.3, 0.5
 # Empties the table, and times the feed from its first batch until it has the former position.

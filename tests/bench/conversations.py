@@ -14,14 +14,14 @@ import time
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
-import inbox
 import occupant
-from archive_query import query
 from cases import expect
 from directory_search import cpu_us, insert
+from messages import inbox
+from messages.archive_query import query
+from messages.push_providers import Providers
+from messages.push_site import add_app, apns_options, enable
 from people import bare, chat, line, sync
-from push_providers import Providers
-from push_site import add_app, apns_options, enable
 from server import ROOT, Cluster, Server
 from wire import CLIENT, Wire, signed_in
 

@@ -19,20 +19,20 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 import machine
-import tokens
 import web_logins
 from accounts import DOMAIN, PASSWORD, names
+from admin.jobs import add_directory, document, ended
 from bench_report import machine_text, number
 from cases import expect, wait_for
 from cluster import Room
 from crowd import ACTIVE, NODES, Crowd, parts, summary
-from jobs import add_directory, document, ended
 from load_run import GROUPS, Load
+from login import tokens
 from nodes import GROUP, Nodes, kept_folder
-from provisioning import Telephony, add_app_user, login_of
 from server import ROOT
 from sipp_load import PIDF, SOURCE, Sipp, request
-from slapd import Slapd, person
+from telephony.provisioning import Telephony, add_app_user, login_of
+from users.slapd import Slapd, person
 from xmpp import OUT, say, version
 
 TITLE = "The whole deployment"

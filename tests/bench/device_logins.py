@@ -15,10 +15,9 @@ import sys
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
-import devices
 import regression
-import tokens
 from directory import LOGINS, login_cpu_us, scram
+from login import devices, tokens
 from server import PASSWORD, ROOT, Server
 from webwire import WebWire
 from wire import signed_in

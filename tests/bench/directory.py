@@ -22,11 +22,11 @@ from concurrent.futures import ThreadPoolExecutor
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
-import tokens
+from admin.jobs import add_directory, document, ended
 from cases import case, expect
-from jobs import add_directory, document, ended
+from login import tokens
 from server import DOMAIN, PASSWORD, ROOT, Cluster, Server
-from slapd import MANAGER_DN, MANAGER_PASSWORD, PEOPLE, Slapd, person
+from users.slapd import MANAGER_DN, MANAGER_PASSWORD, PEOPLE, Slapd, person
 from wire import SASL
 
 USERS = int(os.environ.get("PRESENCED_BENCH_USERS", "75000"))

@@ -17,8 +17,8 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 import regression
 from cases import expect
-from provisioning import get_xml, uds_url, web_session
 from server import ROOT, Server
+from telephony.provisioning import get_xml, uds_url, web_session
 
 GROWTH_MAX = 2
 SEARCHES = 300  # of each kind in a round

@@ -9,8 +9,8 @@ import sys
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
-from distant_chat import Pairs, current_term, distant_cluster
-from released import PREVIOUS, released_build
+from failover.distant_chat import Pairs, current_term, distant_cluster
+from release.released import PREVIOUS, released_build
 from server import ROOT
 
 TARGETS = {"leader's site": 1.2, "other site": 2.2, "from leader's": 2.7, "to leader's": 2.7}

@@ -20,12 +20,12 @@ import accounts
 import cases
 import load_run
 from cases import case, expect, wait_for
-from federated import Client, Ejabberd, Presenced, certify, dns_of, records
 from figures import FAULTS
 from machine import take_files
-from peers import peer
-from provisioning import findings
+from peering.federated import Client, Ejabberd, Presenced, certify, dns_of, records
+from peering.peers import peer
 from server import ROOT
+from telephony.provisioning import findings
 
 SECONDS = int(os.environ.get("PRESENCED_BENCH_SECONDS", "8"))
 DOMAINS = ("im.test", "other.test")

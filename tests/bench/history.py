@@ -22,19 +22,19 @@ import time
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import accounts
 import bystanders
-import cisco_database as cisco
 import machine
 import regression
-from archive_query import query
+from admin.jobs import document
 from cases import expect, wait_for
 from cluster import Room
+from compliance.postgresql import PostgreSQL
 from load_run import Load
-from jobs import document
+from messages.archive_query import query
 from nodes import GROUP, Nodes
 from people import bare
-from postgresql import PostgreSQL
-from released import PREVIOUS
+from release.released import PREVIOUS
 from server import DOMAIN, Cluster, Server
+from users import cisco_database as cisco
 from wire import CLIENT, signed_in
 
 BEGIN = datetime.datetime(2020, 1, 1, tzinfo=datetime.UTC)

@@ -21,8 +21,9 @@ import time
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 from cases import case, expect, wait_for
-from ils_site import add_user, clusters, home_of, join, name_cluster, wait_home, wait_up_to_date
-from provisioning import Telephony, uds_url
+from telephony.ils_site import (add_user, clusters, home_of, join, name_cluster, wait_home,
+                                wait_up_to_date)
+from telephony.provisioning import Telephony, uds_url
 
 CLUSTERS = int(os.environ.get("PRESENCED_BENCH_CLUSTERS", "10"))
 USERS = int(os.environ.get("PRESENCED_BENCH_USERS", "75000"))

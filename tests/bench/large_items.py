@@ -27,13 +27,13 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 import bystanders
 import machine
 from accounts import DOMAIN, PASSWORD
+from admin.jobs import add_directory, document
 from cases import expect, wait_for
-from jobs import add_directory, document
 from load_run import Load
 from nodes import Nodes
 from server import ROOT
-from sip_site import metric
-from slapd import GROUPS, SUFFIX, Slapd, group, person, person_dn
+from sip.sip_site import metric
+from users.slapd import GROUPS, SUFFIX, Slapd, group, person, person_dn
 from wire import CLIENT, Wire, signed_in
 
 PARTS = ("group", "contacts", "archive", "convert")

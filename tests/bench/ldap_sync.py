@@ -17,13 +17,13 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 import bulk_cost
 from accounts import DOMAIN, names
+from admin.jobs import add_directory, document, ended
 from bulk_cost import GROUP, Check, Figures
 from cases import expect
 from directory import employee
-from jobs import add_directory, document, ended
 from nodes import import_with_rosters
 from regression import PREVIOUS, TOLERANCE
-from slapd import GROUPS, Slapd, group, person
+from users.slapd import GROUPS, Slapd, group, person
 
 ROWS_MAX, CPU_FACTOR = 25, 0.4
 

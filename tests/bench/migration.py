@@ -21,7 +21,6 @@ import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
-import cisco_database as cisco
 import machine
 from cases import case, expect
 from cluster import Room
@@ -29,6 +28,7 @@ from figures import FAULTS
 from load_run import Load
 from nodes import GROUP, Nodes
 from server import DOMAIN, ROOT
+from users import cisco_database as cisco
 
 USERS, ROOMS, MESSAGES, CHAT_USERS = 75_000, 2_000, 5_000_000, 200
 ROOM_SHARE, SHUFFLED = 0.2, 10_000  # of the messages; rows that are in no order

@@ -13,7 +13,7 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 from accounts import keys_file, names, portable
 from machine import pss_kb
-from released import PREVIOUS
+from release.released import PREVIOUS
 from server import Cluster
 from xmpp import say
 

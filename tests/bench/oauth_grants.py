@@ -15,13 +15,13 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 import regression
-import tokens
 import web_logins
 from accounts import DOMAIN, PASSWORD, names
-from jobs import add_directory, document, ended
-from provisioning import Telephony
+from admin.jobs import add_directory, document, ended
+from login import tokens
 from server import ROOT
-from slapd import Slapd, person
+from telephony.provisioning import Telephony
+from users.slapd import Slapd, person
 
 
 def prepare(node: Telephony, slapd: Slapd, users: int) -> None:

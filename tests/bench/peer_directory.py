@@ -16,11 +16,11 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
-import stock_peer
 from cases import expect, wait_for
 from directory_search import cpu_us, memory_mb
-from provisioning import get_xml, uds_url, web_session
+from peering import stock_peer
 from server import DOMAIN, ROOT, Server
+from telephony.provisioning import get_xml, uds_url, web_session
 from wire import Wire, show, signed_in
 
 SIZE_MAX_MB, GROWTH_MAX = 500, 2

@@ -15,9 +15,9 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 from cases import wait_for
-from moves import give_archive, insert_users
-from peers import RelayedServer, add_peer, link, peer, peers_of, wait_drained
-from released import PREVIOUS, released_build
+from peering.moves import give_archive, insert_users
+from peering.peers import RelayedServer, add_peer, link, peer, peers_of, wait_drained
+from release.released import PREVIOUS, released_build
 from server import ROOT
 from wire import CLIENT, Ended, Wire, signed_in
 

@@ -26,7 +26,7 @@ import occupant
 from cases import case, expect, wait_for
 from figures import FAULTS
 from machine import pss_kb, table_bytes, take_files
-from peers import RelayedServer, add_peer, peer, peers_of, wait_drained, wait_state
+from peering.peers import RelayedServer, add_peer, peer, peers_of, wait_drained, wait_state
 from people import sync
 from server import DOMAIN, ROOT, Server
 from wire import signed_in

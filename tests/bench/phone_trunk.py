@@ -15,8 +15,8 @@ import time
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 from cases import case, expect, wait_for
-from provisioning import Telephony, add_app_user, web_session
 from server import ADMIN_PORT, PASSWORD, Cluster
+from telephony.provisioning import Telephony, add_app_user, web_session
 
 USERS = int(os.environ.get("PRESENCED_BENCH_USERS", "75000"))
 TARGET_S = 60

@@ -17,11 +17,11 @@ import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
-import pws
-import tokens
 from cases import case, expect
-from provisioning import add_app_user
+from login import tokens
 from server import DOMAIN, Cluster
+from sip import pws
+from telephony.provisioning import add_app_user
 
 CONTACTS = int(os.environ.get("PRESENCED_BENCH_CONTACTS", "5000"))
 CHANGES = int(os.environ.get("PRESENCED_BENCH_CHANGES", "1000"))

@@ -11,7 +11,7 @@ from figures import Target, times_peer
 from matrix import DAILY
 from nodes import GROUP
 from regression import TOLERANCE
-from released import PREVIOUS
+from release.released import PREVIOUS
 from versus import CHAT_RATE, PRESENCE_RATE
 
 KEY = "releases"  # of these rows among the figures

@@ -6,7 +6,7 @@ import sys
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
-from released import PREVIOUS, released_build
+from release.released import PREVIOUS, released_build
 
 # The highest ratio to the previous release that is not a regression. Two runs of the same code
 # differ, so a limit of 1 would fail every other run.

@@ -11,9 +11,9 @@ import time
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
-from icap_server import IcapServer
+from messages.icap_server import IcapServer
+from messages.uploads import upload
 from server import ROOT, Server
-from uploads import upload
 from wire import signed_in
 
 SIZES_MIB = (2, 24)  # ClamAV reads at most 25 MiB

@@ -15,8 +15,8 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 import machine
-from scim_client import Scim, members
 from server import DOMAIN, Server
+from users.scim_client import Scim, members
 
 SIZE_FACTOR, TIME_FACTOR_MAX = 10, 12
 

@@ -21,9 +21,9 @@ import cases
 import machine
 import postgres
 from cases import case, expect, wait_for
-from kamailio import Kamailio
 from server import DOMAIN, ROOT, Cluster
-from sip_site import add_gateway
+from sip.kamailio import Kamailio
+from sip.sip_site import add_gateway
 from sipp_load import SOURCE, Sipp, publisher, watcher
 
 USERS = int(os.environ.get("PRESENCED_BENCH_USERS", "75000"))

@@ -17,10 +17,10 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 from cases import wait_for
 from clusterwork import Writer
-from released import PREVIOUS, released_build
+from failover.site_network import SiteNetwork
+from messages.uploads import upload
+from release.released import PREVIOUS, released_build
 from server import ROOT, Cluster, Server
-from site_network import SiteNetwork
-from uploads import upload
 from wire import signed_in
 
 ROUND_TRIP_MS, MIB = 80, 1 << 20

@@ -16,12 +16,12 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 import regression
-import tokens
+from admin.jobs import add_directory, document, ended
 from directory import LOGINS, employee, login_cpu_us
-from jobs import add_directory, document, ended
-from provisioning import Telephony, add_app_user
+from login import tokens
 from server import PASSWORD, ROOT, Server
-from slapd import Slapd
+from telephony.provisioning import Telephony, add_app_user
+from users.slapd import Slapd
 from wire import Wire
 
 NAMES = [f"user{n}" for n in range(LOGINS)]

@@ -9,10 +9,10 @@ from concurrent.futures import ThreadPoolExecutor
 from urllib.parse import parse_qs, urlencode, urlsplit
 from xml.etree import ElementTree
 
-import epas
-import tokens
 from accounts import DOMAIN, PASSWORD
 from cases import expect
+from login import tokens
+from telephony import epas
 
 CONNECTIONS = 24
 HTTPS_PORT = 8443

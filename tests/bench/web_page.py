@@ -18,13 +18,13 @@ from typing import Any
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 import occupant
 import regression
-import web_client
-from browser import Browser
 from cases import wait_for
 from directory_search import insert
 from people import bare, chat, line, sync
-from released import PREVIOUS
+from release.released import PREVIOUS
 from server import DOMAIN, PASSWORD, ROOT, Server
+from web import web_client
+from web.browser import Browser
 from wire import Wire, signed_in
 
 LOAD_RATIO_MAX, SEARCH_RATIO_MAX = 1.15, 1.25

@@ -14,8 +14,9 @@ import time
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 from cases import case, expect
-from provisioning import Axl, Telephony, add_app_user, ctl_json, get_xml, uds_url, web_session
 from server import PASSWORD, Server
+from telephony.provisioning import (Axl, Telephony, add_app_user, ctl_json, get_xml, uds_url,
+                                    web_session)
 
 USERS = int(os.environ.get("PRESENCED_BENCH_USERS", "75000"))
 

@@ -16,8 +16,8 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 import bystanders
 import regression
 import requests
-from provisioning import ctl_json, web_session
 from server import ROOT, Server
+from telephony.provisioning import ctl_json, web_session
 
 SMALL, LARGE, LATENCY_FACTOR = 500, 5000, 2
 

@@ -30,7 +30,7 @@ from ejabberd_cluster import EjabberdCluster
 from load_run import Load
 from matrix import DAILY
 from nodes import Nodes
-from released import PREVIOUS, released_build
+from release.released import PREVIOUS, released_build
 from under_test import ROOT, Place
 
 GROUP = 101  # everybody has 100 contacts

@@ -15,8 +15,8 @@ from typing import Any
 
 import machine
 from matrix import DAILY
-from provisioning import web_session
 from server import ADMIN_PORT
+from telephony.provisioning import web_session
 
 Figures = dict[str, Any]
 BYSTANDERS, BYSTANDER_RATE = 8, 50  # messages a second over all pairs

@@ -9,8 +9,8 @@ from pathlib import Path
 from typing import Any
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
+from messages.push_providers import KEY_ID, TEAM, TOPIC, Providers
 from occupant import create, entered, form, say
-from push_providers import KEY_ID, TEAM, TOPIC, Providers
 from server import DOMAIN
 from wire import signed_in
 

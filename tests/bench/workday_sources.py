@@ -9,11 +9,11 @@ from typing import Any
 
 import machine
 from accounts import DOMAIN, keys_file, portable
-from federated import CallingServer, certify
 from nodes import EXTRA, SETTINGS
-from peers import peer, peers_of
+from peering.federated import CallingServer, certify
+from peering.peers import peer, peers_of
 from server import Server
-from sip_site import metric
+from sip.sip_site import metric
 from sipp_load import PIDF, SOURCE, Sipp, request
 from workday_bursts import Crowd, Figures, watched
 

@@ -17,16 +17,15 @@ import sys
 from typing import Any
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-import api_actions
-import api_clients
 import cases
-from api_clients import snake_case, used_schemas
+from admin import api_actions, api_clients
+from admin.api_clients import snake_case, used_schemas
 from cases import case, expect
-from identity_provider import SamlProvider
-from provisioning import Telephony, ctl_json
+from company.stock_client import run
+from login.identity_provider import SamlProvider
+from release.upgrade_site import admin_session
 from server import ADMIN_PORT, DOMAIN, PASSWORD, ROOT, Server, free_address
-from stock_client import run
-from upgrade_site import admin_session
+from telephony.provisioning import Telephony, ctl_json
 from wire import signed_in
 
 NOBODY = free_address()  # nothing listens there

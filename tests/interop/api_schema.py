@@ -14,9 +14,9 @@ import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
-import conda
 from cases import case, expect
 from server import Server
+from tools import conda
 
 GRPCURL = ("grpcurl", "1.9.3", "bin/grpcurl")
 

@@ -13,14 +13,14 @@ import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
-import ils_site
-import slapd
 import zeep
 from cases import case, expect, wait_for
 from javascript import library
 from lxml import etree
-from provisioning import Telephony, add_app_user, login_of, web_session
 from server import PASSWORD, Cluster
+from telephony import ils_site
+from telephony.provisioning import Telephony, add_app_user, login_of, web_session
+from users import slapd
 from wire import can_sign_in
 
 PACKAGE = "cisco-axl@1.2.5"

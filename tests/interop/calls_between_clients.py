@@ -12,14 +12,14 @@ from typing import Any, TypeVar
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
-import debian_13
-import web_client as chat
-from browser import Browser, Page
-from call_parties import BROWSER_OPTIONS, CAMERA, DEVICES, LIMIT_S, SCREEN, DinoParty, WebParty
 from cases import case, expect, wait_for
 from desk import Desk
 from network import Network
+from release import debian_13
 from server import DOMAIN, PASSWORD, ROOT, Server
+from web import web_client as chat
+from web.browser import Browser, Page
+from web.call_parties import BROWSER_OPTIONS, CAMERA, DEVICES, LIMIT_S, SCREEN, DinoParty, WebParty
 
 CALLER, CALLEE = 0, 1
 # What each side begins with, and the sources that are then turned on or off, in this order.

@@ -16,17 +16,16 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 from slixmpp import JID
 from slixmpp.exceptions import PresenceError
 
-import archive_query
 import cases
-import cisco_database as cisco
-import client_view as view
-import manual
 import occupant
 from cases import case, expect, wait_for
+from compliance.postgresql import PostgreSQL
+from messages import archive_query
 from people import bare
-from postgresql import PostgreSQL
 from server import DOMAIN, Server
 from slixperson import LIMIT_S, Client, close, server
+from tools import manual
+from users import cisco_database as cisco, client_view as view
 from wire import CLIENT, signed_in
 
 Client.PLUGINS += ("xep_0045",)

@@ -17,9 +17,9 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 from cases import case, expect, wait_for
 from clusterwork import online, resume
-from company import Company
-from manual import adapted, commands, section, yaml_block
+from company.deployment import Company
 from server import Cluster
+from tools.manual import adapted, commands, section, yaml_block
 from wire import CLIENT, SM, show
 
 LIMIT_S = 60

@@ -13,14 +13,14 @@ from collections.abc import Iterator
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
-import web_client as chat
-from browser import Browser, Page, tools
 from cases import case, expect, wait_for
-from company import Company
-from company_site import ADDRESSES, a_record, host
+from company.company_site import ADDRESSES, a_record, host
+from company.deployment import Company
+from company.stock_client import DRIVERS, STANZA
 from javascript import library
-from manual import blocks
-from stock_client import DRIVERS, STANZA
+from tools.manual import blocks
+from web import web_client as chat
+from web.browser import Browser, Page, tools
 
 URL = chat.url(host("im1"))
 SECRET = "the secret of the TURN server"

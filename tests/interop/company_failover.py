@@ -15,10 +15,10 @@ import time
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 from cases import case, expect, wait_for
-from company import Company
-from company_chat import WITHOUT_COUNTS, Chat, session_number
-from provisioning import ctl_json
-from stock_client import COMMANDS, LIMIT_S
+from company.company_chat import WITHOUT_COUNTS, Chat, session_number
+from company.deployment import Company
+from company.stock_client import COMMANDS, LIMIT_S
+from telephony.provisioning import ctl_json
 
 # A run without arguments, as in CI, has a fixed seed.
 SEED = int(os.environ.get("PRESENCED_SEED", random.randrange(1 << 32) if sys.argv[1:] else 1))

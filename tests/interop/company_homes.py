@@ -14,20 +14,19 @@ from xml.etree import ElementTree
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
-import epas
-import pws
-import sip
-import slapd
-import tokens
-import web_client as chat
-from browser import Browser
 from cases import case, expect, wait_for
-from company import ADMIN_PASSWORD, DOMAIN, STAFF_DOMAIN
-from company_clusters import EDGE, EU_EDGE, Endpoint, TwoClusters
-from company_machine import LIMIT_S
-from company_site import host
-from company_staff import SUFFIX, Person
-from provisioning import web_session
+from company.company_clusters import EDGE, EU_EDGE, Endpoint, TwoClusters
+from company.company_machine import LIMIT_S
+from company.company_site import host
+from company.company_staff import SUFFIX, Person
+from company.deployment import ADMIN_PASSWORD, DOMAIN, STAFF_DOMAIN
+from login import tokens
+from sip import agent as sip, pws
+from telephony import epas
+from telephony.provisioning import web_session
+from users import slapd
+from web import web_client as chat
+from web.browser import Browser
 from wire import SASL, Wire, show
 
 HOMES = {"heidi": "hq", "grace": "eu", "karl": "eu", "nobody": None}

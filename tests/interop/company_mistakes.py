@@ -11,12 +11,12 @@ import sys
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 from cases import case, expect, wait_for
-from company import Company
-from company_desk import DAY_S, PEOPLE, ROOM, SETTINGS, Desk
-from company_machine import LIMIT_S
-from node_time import error_of, pass_time
-from provisioning import ctl_json
-from state_rows import read_state
+from company.company_desk import DAY_S, PEOPLE, ROOM, SETTINGS, Desk
+from company.company_machine import LIMIT_S
+from company.deployment import Company
+from failover.state_rows import read_state
+from faults.node_time import error_of, pass_time
+from telephony.provisioning import ctl_json
 
 SEED = int(os.environ.get("PRESENCED_SEED", random.randrange(1 << 32) if sys.argv[1:] else 1))
 SYNC = "ldap sync corporate"

@@ -9,9 +9,9 @@ import sys
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 from cases import case, expect
-from company import Company
-from manual import adapted, commands, section
-from provisioning import ctl_json
+from company.deployment import Company
+from telephony.provisioning import ctl_json
+from tools.manual import adapted, commands, section
 
 PAGE = "integrate/provisioning.md#"
 

@@ -12,11 +12,11 @@ import sys
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 from cases import case, expect, wait_for
-from company import DOMAIN, INSTALL, Company, token_in
-from company_machine import LIMIT_S
-from manual import adapted, blocks, commands
-from provisioning import ctl_json
-from released import LOWER_LEVEL, released_build
+from company.company_machine import LIMIT_S
+from company.deployment import DOMAIN, INSTALL, Company, token_in
+from release.released import LOWER_LEVEL, released_build
+from telephony.provisioning import ctl_json
+from tools.manual import adapted, blocks, commands
 
 FAILOVER, PAIR, BACKUP = "deploy/failover.md#", "operate/pair.md#", "operate/backup.md#"
 TARGET = "/var/backups/presenced"

@@ -12,19 +12,18 @@ import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
-import company_staff
-import epas
-import simplesaml
-import tokens
-import web_client as chat
-from browser import Browser
 from cases import case, expect, wait_for
-from company import ADMIN_PASSWORD, DOMAIN, PARTNER_DOMAIN
-from company_clusters import EDGE, PAGE, Endpoint, TwoClusters
-from company_machine import LIMIT_S
-from company_site import a_record, host
-from manual import blocks, commands
-from provisioning import ctl_json, web_session
+from company import company_staff
+from company.company_clusters import EDGE, PAGE, Endpoint, TwoClusters
+from company.company_machine import LIMIT_S
+from company.company_site import a_record, host
+from company.deployment import ADMIN_PASSWORD, DOMAIN, PARTNER_DOMAIN
+from login import simplesaml, tokens
+from telephony import epas
+from telephony.provisioning import ctl_json, web_session
+from tools.manual import blocks, commands
+from web import web_client as chat
+from web.browser import Browser
 
 HQ = [host("im1"), host("im2")]
 stack, undo = contextlib.ExitStack(), contextlib.ExitStack()

@@ -11,9 +11,9 @@ import sys
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 from cases import case, expect, wait_for
-from company import Company
-from company_machine import LIMIT_S
-from manual import adapted, commands, section
+from company.company_machine import LIMIT_S
+from company.deployment import Company
+from tools.manual import adapted, commands, section
 
 PAGE = "integrate/wallboard.md#"
 

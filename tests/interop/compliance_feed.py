@@ -18,16 +18,16 @@ from xml.sax.saxutils import escape
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
-import cisco_database
 import occupant
-import uploads
 from cases import Skip, case, expect, wait_for
-from node_time import move_time
+from compliance.postgresql import ROLE, PostgreSQL, Relay, give_away
+from faults.node_time import move_time
+from messages import uploads
 from people import bare, fence
-from postgresql import ROLE, PostgreSQL, Relay, give_away
-from provisioning import ctl_json, findings
 from server import Cluster, Server, make_authority, make_certificate
-from sip_site import metric
+from sip.sip_site import metric
+from telephony.provisioning import ctl_json, findings
+from users import cisco_database
 from wire import signed_in
 
 LIMIT_S = 60

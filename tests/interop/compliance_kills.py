@@ -17,9 +17,9 @@ import zipfile
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 from cases import case, expect, wait_for
-from compliance_traffic import HELD, Site, expect_recorded
-from postgresql import PostgreSQL
-from provisioning import findings
+from compliance.compliance_traffic import HELD, Site, expect_recorded
+from compliance.postgresql import PostgreSQL
+from telephony.provisioning import findings
 from wire import Ended
 
 KILLS, LIMIT_S = int(os.environ.get("PRESENCED_KILLS", "30")), 120

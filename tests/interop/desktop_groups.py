@@ -13,13 +13,13 @@ import uuid
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
-import debian_13
 from cases import case, expect, wait_for
 from desk import NOBODY, Desk
 from occupant import SERVICE, entered
 from people import bodies
-from provisioning import ctl_json
+from release import debian_13
 from server import DOMAIN, PASSWORD, Server
+from telephony.provisioning import ctl_json
 from wire import signed_in
 
 LIMIT_S = 90

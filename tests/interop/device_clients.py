@@ -14,18 +14,18 @@ import types
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
-import keycloak
-import web_client as chat
-from browser import Browser
 from cases import case, expect, wait_for
-from company import ADMIN_PASSWORD, STAFF_DOMAIN, Company
-from company_site import ADDRESSES, host
-from console_page import log_in
+from company.company_site import ADDRESSES, host
+from company.deployment import ADMIN_PASSWORD, STAFF_DOMAIN, Company
+from console.console_page import log_in
 from desk import NOBODY, Desk
-from manual import adapted, blocks
-from provisioning import ctl_json
-from sip_site import records
-from softphone import Baresip
+from login import keycloak
+from sip.sip_site import records
+from sip.softphone import Baresip
+from telephony.provisioning import ctl_json
+from tools.manual import adapted, blocks
+from web import web_client as chat
+from web.browser import Browser
 
 IVAN, JUDY = f"ivan@{STAFF_DOMAIN}", f"judy@{STAFF_DOMAIN}"
 PAGE = "deploy/device-passwords.md#"

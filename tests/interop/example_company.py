@@ -12,14 +12,14 @@ import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
-import manual
-import web_client as chat
-from browser import Browser
 from cases import case, expect, wait_for
-from client_login import RemoteLogin
-from company import DOMAIN, GUIDE, INSTALL, PARTNER_DOMAIN, STAFF_DOMAIN, Company
-from company_site import a_record, host
-from provisioning import ctl_json
+from company.company_site import a_record, host
+from company.deployment import DOMAIN, GUIDE, INSTALL, PARTNER_DOMAIN, STAFF_DOMAIN, Company
+from login.client_login import RemoteLogin
+from telephony.provisioning import ctl_json
+from tools import manual
+from web import web_client as chat
+from web.browser import Browser
 
 USUAL = ("witness", "ils", "eu", "edge")
 USERS = {"slixmpp": "ivan", "nbxmpp": "karl", "xmpp.js": "mona", "strophe": "lena"}

@@ -8,14 +8,14 @@ import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
-import federated_cases
 import occupant
-import remote_watchers
 from cases import case, expect
-from federated import LIMIT_S, Client, Ejabberd, Presenced, Prosody, dns_of, records
-from federated_cases import WANTS_TUNE, hear, word
+from peering import federated_cases
+from peering.federated import LIMIT_S, Client, Ejabberd, Presenced, Prosody, dns_of, records
+from peering.federated_cases import WANTS_TUNE, hear, word
 from people import presence_of
 from server import PASSWORD, Cluster
+from sip import remote_watchers
 from wire import CLIENT, SM, Wire, show
 
 

@@ -18,15 +18,15 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import aiohttp
 import cases
 import slixperson
-import uploads
-import web_client as chat
-from browser import Browser
 from cases import case, expect, wait_for
-from icap_server import PAGE, THREAT, THREAT_NAME, IcapServer
-from manual import adapted, blocks
-from provisioning import ctl_json, findings
+from messages import uploads
+from messages.icap_server import PAGE, THREAT, THREAT_NAME, IcapServer
 from server import DOMAIN, PASSWORD, free_address
 from slixmpp.plugins.xep_0363 import HTTPError
+from telephony.provisioning import ctl_json, findings
+from tools.manual import adapted, blocks
+from web import web_client as chat
+from web.browser import Browser
 from wire import signed_in
 
 MIB = 1 << 20

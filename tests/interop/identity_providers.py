@@ -12,13 +12,12 @@ from urllib.parse import parse_qs, urlencode, urlsplit
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
-import simplesaml
-import tokens
-from browser import Browser
 from cases import case, expect
 from javascript import library
-from provisioning import ctl_json
+from login import simplesaml, tokens
 from server import DOMAIN, PASSWORD, Server, free_address, make_certificate
+from telephony.provisioning import ctl_json
+from web.browser import Browser
 
 started = contextlib.ExitStack()
 

@@ -16,9 +16,9 @@ import grpc
 from cases import case, expect
 from google.protobuf import descriptor_pb2, descriptor_pool
 from google.protobuf.message_factory import GetMessageClass
-from ils_site import add_user, clusters, join, name_cluster
-from provisioning import Telephony
 from server import ROOT, make_certificate
+from telephony.ils_site import add_user, clusters, join, name_cluster
+from telephony.provisioning import Telephony
 
 CODE = grpc.StatusCode
 POOL = descriptor_pool.DescriptorPool()

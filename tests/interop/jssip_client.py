@@ -11,7 +11,7 @@ import cases
 from cases import case, expect
 from javascript import Program, library
 from server import DOMAIN, Server
-from sip_site import records, sip_users
+from sip.sip_site import records, sip_users
 from wire import signed_in
 
 

@@ -16,14 +16,13 @@ import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
-import keycloak
-import manual
 import requests
-import tokens
 from cases import case, expect, wait_for
-from identity_provider import Login, expect_refusal
-from provisioning import Telephony, add_app_user, findings
+from login import keycloak, tokens
+from login.identity_provider import Login, expect_refusal
 from server import PASSWORD, Server
+from telephony.provisioning import Telephony, add_app_user, findings
+from tools import manual
 from wire import stream_error
 
 PAGE = "deploy/sso.md#"

@@ -14,12 +14,12 @@ import time
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 from cases import case, expect, wait_for
-from company import PARTNER_DOMAIN as DOMAIN
-from company_site import ADDRESSES, Site, a_record
-from company_staff import Person
-from federated import Prosody
-from haproxy import make_bundle
-from stock_client import StockClient
+from company.company_site import ADDRESSES, Site, a_record
+from company.company_staff import Person
+from company.deployment import PARTNER_DOMAIN as DOMAIN
+from company.stock_client import StockClient
+from peering.federated import Prosody
+from tools.haproxy import make_bundle
 
 HOST_META = {"links": [{"rel": "urn:xmpp:alt-connections:xbosh",
                         "href": f"https://{DOMAIN}/http-bind"}]}

@@ -7,12 +7,12 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 import cases
-import client_view as view
-import manual
 from cases import case, expect
-from other_servers import Ejabberd, Prosody
+from peering.other_servers import Ejabberd, Prosody
 from people import bare, sync
 from server import Server
+from tools import manual
+from users import client_view as view
 from wire import show, signed_in
 
 PAGE = "deploy/migration.md#"

@@ -13,13 +13,13 @@ import cases
 import lxml.html
 import requests
 import slixperson
-import tokens
 import zeep
 from authlib.common.security import generate_token
 from authlib.integrations.requests_client import OAuth2Session, OAuthError
 from authlib.oauth2.rfc8414 import AuthorizationServerMetadata
 from cases import case, expect
 from jwcrypto import jwe, jwk, jws
+from login import tokens
 from lxml import etree
 from server import DOMAIN, PASSWORD, old_default
 from slixmpp.util.sasl.client import Mech, sasl_mech

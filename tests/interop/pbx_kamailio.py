@@ -16,10 +16,10 @@ import time
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 from cases import case, expect
-from kamailio import Kamailio
 from server import DOMAIN, Server
-from sip import Agent, Message, pidf, uri
-from sip_site import add_gateway, setting, sip_users
+from sip.agent import Agent, Message, pidf, uri
+from sip.kamailio import Kamailio
+from sip.sip_site import add_gateway, setting, sip_users
 
 # The header Phone stands in for the location table.
 PBX = """

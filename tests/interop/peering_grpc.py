@@ -14,18 +14,10 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 import grpc
 from cases import case, expect
-from peers import peers_of
+from peering.peers import peers_of
+from peering.stock_peer import SERVICE, call, channel, join, make_identity, message_type, server_ca
 from people import bare, bodies, presence_of, roster, sync
 from server import DOMAIN, Server
-from stock_peer import (
-    SERVICE,
-    call,
-    channel,
-    join,
-    make_identity,
-    message_type,
-    server_ca,
-)
 from wire import signed_in
 
 CODE = grpc.StatusCode

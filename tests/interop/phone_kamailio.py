@@ -10,10 +10,10 @@ import sys
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 from cases import case
-from kamailio import Kamailio
-from provisioning import Telephony
 from server import Server
-from sip import LIMIT_S, Agent, pidf
+from sip.agent import LIMIT_S, Agent, pidf
+from sip.kamailio import Kamailio
+from telephony.provisioning import Telephony
 from wire import CLIENT, signed_in
 
 PRESENCE_SERVER = """

@@ -12,17 +12,17 @@ from xml.etree import ElementTree
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
-import epas
-import pws
-import tokens
 import zeep
 from cases import case, expect, wait_for
+from login import tokens
 from lxml import etree
-from provisioning import add_app_user, ctl_json, findings
-from pws import LIMIT_S, Endpoint, Session, contact_list
-from pws_soap import Soap
 from server import DOMAIN, PASSWORD, Cluster
-from sip_site import metric
+from sip import pws
+from sip.pws import LIMIT_S, Endpoint, Session, contact_list
+from sip.pws_soap import Soap
+from sip.sip_site import metric
+from telephony import epas
+from telephony.provisioning import add_app_user, ctl_json, findings
 from wire import CLIENT, signed_in
 
 PIDF, RPID = "{urn:ietf:params:xml:ns:pidf}", "{urn:cisco:params:xml:ns:pidf:rpid}"

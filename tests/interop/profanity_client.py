@@ -10,9 +10,9 @@ import time
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 from cases import case, expect, wait_for
-from occupations import Occupations
 from proxy import Proxy
 from server import DOMAIN, PASSWORD, Server
+from sip.occupations import Occupations
 from terminal import Terminal
 from wire import signed_in
 

@@ -13,9 +13,9 @@ import sys
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 from cases import case, expect
-from scim_client import Scim
+from company.stock_client import python_driver
 from server import Server
-from stock_client import python_driver
+from users.scim_client import Scim
 
 
 @case

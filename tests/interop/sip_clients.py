@@ -12,14 +12,14 @@ import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
-import manual
 from cases import case, expect
-from kamailio import proxy_to
-from occupations import CALL, MEETING, Occupations
 from server import DOMAIN, Server
-from sip import set_password
-from sip_site import sip_users
-from softphone import LIMIT_S, Baresip, Client
+from sip.agent import set_password
+from sip.kamailio import proxy_to
+from sip.occupations import CALL, MEETING, Occupations
+from sip.sip_site import sip_users
+from sip.softphone import LIMIT_S, Baresip, Client
+from tools import manual
 from wire import CLIENT, signed_in
 
 to_close, numbers = contextlib.ExitStack(), iter(range(100))

@@ -16,8 +16,8 @@ from slixmpp.exceptions import IqError
 
 import cases
 from cases import case, expect
-from occupations import Occupations
 from server import DOMAIN
+from sip.occupations import Occupations
 from slixperson import Client, close, connect, friends, server
 
 ADMIN = "http://jabber.org/protocol/admin#"

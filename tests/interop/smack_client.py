@@ -9,9 +9,9 @@ import sys
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 from cases import case
+from company.stock_client import SMACK, run, smack_program
 from people import close, people, server
 from server import DOMAIN, PASSWORD
-from stock_client import SMACK, run, smack_program
 
 
 def smack(method):

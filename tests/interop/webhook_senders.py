@@ -15,10 +15,10 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 import requests
 from cases import case, expect, wait_ready
+from company.stock_client import python_driver
 from occupant import entered
-from provisioning import ctl_json, web_session
 from server import DOMAIN, Server
-from stock_client import python_driver
+from telephony.provisioning import ctl_json, web_session
 from wire import CLIENT, Wire, signed_in
 
 ROOM = f"ops@conference.{DOMAIN}"

@@ -13,9 +13,9 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 from cases import case, expect, wait_for
 from clusterwork import Writer, befriend, close, cluster, clusters, online, resume, sees
+from messages.temporary_watcher import Watcher
 from people import line, state
 from server import DOMAIN, Cluster
-from temporary_watcher import Watcher
 from wire import CLIENT, SM, SM_NS, show, signed_in
 
 

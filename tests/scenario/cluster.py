@@ -18,8 +18,8 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 from cases import Skip, case, expect, wait_for
 from clusterwork import DEGRADED, OK, REFUSED, UNREACHABLE, USAGE, Writer, says
-from provisioning import findings
 from server import DOMAIN, PASSWORD, Cluster, Server
+from telephony.provisioning import findings
 from wire import CLIENT, signed_in
 
 FAKETIME = "/usr/lib/x86_64-linux-gnu/faketime/libfaketimeMT.so.1"

@@ -14,7 +14,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 from cases import case, expect, wait_for
 from clusterwork import REFUSED, UNREACHABLE, Writer, replace, says
-from disk_faults import damage_log
+from faults.disk_faults import damage_log
 from server import DOMAIN, Cluster, Server, make_certificate
 from wire import CLIENT, SM, SM_NS, signed_in
 

@@ -9,7 +9,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 from cases import case, expect, wait_for
 from clusterwork import close
-from component_wire import BARE, GATEWAY, NS, SECRET, Component, component, configured
+from messages.component_wire import BARE, GATEWAY, NS, SECRET, Component, component, configured
 from server import DOMAIN
 from wire import CLIENT, show, signed_in
 

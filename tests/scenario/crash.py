@@ -18,8 +18,8 @@ import time
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 import occupant
-from archive_query import query, texts
 from cases import case, expect
+from messages.archive_query import query, texts
 from server import DOMAIN, Server
 from wire import CLIENT, SM, SM_NS, Ended, Wire, show, signed_in
 

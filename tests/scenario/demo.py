@@ -18,14 +18,14 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import requests
 
 import cases
-import inbox
-import simplesaml
-import web_client as web
-from browser import Browser
 from cases import Skip, case, expect, wait_for
+from login import simplesaml
+from messages import inbox
+from messages.uploads import expect_downloads, upload
 from server import DOMAIN, PORTS, ROOT, Server, make_authority, make_certificate
-from sip import Agent
-from uploads import expect_downloads, upload
+from sip.agent import Agent
+from web import web_client as web
+from web.browser import Browser
 from wire import CLIENT, Wire
 
 

@@ -17,7 +17,7 @@ import cases
 from cases import case, expect, wait_for
 from clusterwork import OK, REFUSED, close, cluster, online, resume, says, sees
 from server import ADMIN_PORT, DOMAIN
-from sip import Agent, uri
+from sip.agent import Agent, uri
 from wire import CLIENT, SM, STREAM, Wire, show, signed_in, stream_error
 
 XMPP_PORTS = [5222, 5223, 5443]

@@ -6,7 +6,7 @@ seem to go who comes back, and nobody seem to stay who does not (support/history
 
 Four faults on three nodes, and four on five; 150 each with --long.
 The cases machine_faults_* add damaged, hung and full disks, clock steps, old data directories and
-one-way partitions (support/machine_faults.py): five faults, or 100 each with --long.
+one-way partitions (support/faults/machine_faults.py): five faults, or 100 each with --long.
 PRESENCED_SEED repeats a run's choices.
 """
 import contextlib
@@ -19,19 +19,19 @@ import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
-import status_probe
-from archive_query import query
 from cases import Skip, case, expect, wait_for
+from failover import status_probe
+from failover.outage import losing_quorum, resume_after_outage
+from faults.machine_faults import MachineNemesis, cluster_for_faults
 from history import Diary, date_faults, faults_of, quorumless_faults, receipt_faults
-from machine_faults import MachineNemesis, cluster_for_faults
+from messages.archive_query import query
 from nemesis import Nemesis
 from network import Network
-from outage import losing_quorum, resume_after_outage
 from people import bodies, fence
 from roamer import Roamer
-from room_roamer import open_room, room_faults
+from rooms.room_roamer import open_room, room_faults
 from server import DOMAIN, ROOT, Cluster
-from sip_site import metric
+from sip.sip_site import metric
 from wire import CLIENT, SM, SM_NS, signed_in
 
 FAULTS, FAULTS_LONG = 4, 150  # a case

@@ -7,11 +7,11 @@ import sys
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 from cases import case, expect
+from messages.temporary_watcher import DISCO, NODE, Watcher
 from people import (ROSTER, bare, befriend, close, condition, fence, online, people,
                     presence_of, presences, push_of, roster, server, shared_settings, sync,
                     with_settings)
 from server import DOMAIN
-from temporary_watcher import DISCO, NODE, Watcher
 from wire import CLIENT, Wire, show, signed_in
 
 shared_settings["roster.auto_accept"] = "false"  # most cases are about the approval

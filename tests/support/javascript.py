@@ -8,8 +8,8 @@ import subprocess
 import threading
 
 from cases import Skip, expect, wait_for
-from folder_lock import locked_folder
 from server import DOMAIN, PASSWORD, ROOT
+from tools.folder_lock import locked_folder
 
 
 def library(name, *packages):

@@ -24,7 +24,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "deploy/cmake"))
-from released import PREVIOUS, RELEASE_0_6_0
+from release.released import PREVIOUS, RELEASE_0_6_0
 from source_groups import groups_of
 
 FOLDERS = ("base", "proto", "replication", "cluster", "admin", "node", "tests")

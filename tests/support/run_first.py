@@ -60,7 +60,7 @@ def scripts() -> Iterator[Result]:
     whole = {job.script for job in jobs if not job.cases and not job.omitted}
     for script in run_lists.scripts(*run_lists.SCRIPT_PARTS):
         if script not in whole:
-            part = script.parent.name
+            part = run_lists.part_of(script)
             yield needs_ci(f"{part}.{script.stem}", f"{part} {script.stem}")
 
 

@@ -16,8 +16,18 @@ CASE_DECORATORS = ("case", "with_site")
 
 
 def scripts(*parts: str) -> list[Path]:
-    return [path for part in parts for path in sorted((TESTS / part).glob("*.py"))
+    return [path for part in parts
+            for path in sorted((TESTS / part).rglob("*.py"), key=lambda path: path.name)
             if os.access(path, os.X_OK)]
+
+
+def part_of(script: Path) -> str:
+    return script.relative_to(TESTS).parts[0]
+
+
+def job_name(script: Path) -> str:
+    """PART.SCRIPT. The folder of a script's area is not part of its name."""
+    return f"{part_of(script)}.{script.stem}"
 
 
 def cases_of(script: Path) -> list[str]:

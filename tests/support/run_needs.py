@@ -5,7 +5,7 @@ import subprocess
 import sys
 from collections.abc import Iterator
 
-import released
+from release import released
 from run_commands import BUILD_LIMIT_S, LOGS, build, run
 from run_report import ROOT, Result
 
@@ -36,7 +36,7 @@ def install(needs: set[str]) -> Iterator[Result]:
 def build_release(version: str) -> Result | None:
     log = LOGS / f"build.{version}.log"
     log.unlink(missing_ok=True)
-    code = f"import released; released.released_build({RELEASES[version]!r})"
+    code = f"from release import released; released.released_build({RELEASES[version]!r})"
     failed = run([sys.executable, "-B", "-c", code], log, BUILD_LIMIT_S,
                  {"PYTHONPATH": str(ROOT / "tests/support")})
     return Result(f"build.{version}", "failed", log=log) if failed else None

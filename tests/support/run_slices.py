@@ -9,7 +9,7 @@ from pathlib import Path
 
 import run_lists
 from run_commands import ELSEWHERE
-from run_lists import SCRIPT_PARTS, TESTS
+from run_lists import SCRIPT_PARTS, TESTS, job_name, part_of
 from run_report import NOT_SANITIZED, Time
 
 TIMES = TESTS / "times.txt"
@@ -88,7 +88,7 @@ def slice_of_head(slices: int) -> int:
 
 def script_paths() -> dict[str, Path]:
     """By PART.SCRIPT."""
-    return ({f"{path.parent.name}.{path.stem}": path for path in run_lists.scripts(*SCRIPT_PARTS)}
+    return ({job_name(path): path for path in run_lists.scripts(*SCRIPT_PARTS)}
             | {f"sanitized.{path.stem}": path for path in run_lists.sanitizable()})
 
 
@@ -103,14 +103,14 @@ def with_unlisted(entries: list[Entry]) -> list[Entry]:
 
 def case_entries(entries: Iterable[Entry], script: Path) -> dict[str, Entry]:
     """The script's cases that have a line of their own."""
-    prefix = f"{script.parent.name}.{script.stem}."
+    prefix = f"{job_name(script)}."
     return {e.name.removeprefix(prefix): e for e in entries if e.name.startswith(prefix)}
 
 
 def needs_of(entries: list[Entry], part: str, script: Path, cases: Iterable[str]) -> set[str]:
-    own, whole = case_entries(entries, script), f"{script.parent.name}.{script.stem}"
+    own, whole = case_entries(entries, script), job_name(script)
     lines = [e for e in entries if e.name == whole] + [own[case] for case in cases if case in own]
-    return {"test", *PART_NEEDS.get(part, ()), *PART_NEEDS.get(script.parent.name, ()),
+    return {"test", *PART_NEEDS.get(part, ()), *PART_NEEDS.get(part_of(script), ()),
             *(need for line in lines for need in line.needs)}
 
 
@@ -152,6 +152,6 @@ def jobs(listed: list[Entry]) -> list[Job]:
 def first_level_jobs(entries: list[Entry]) -> list[Job]:
     """What tests/quick.txt names, in its order."""
     paths = {path.stem: path for path in run_lists.scripts(*SCRIPT_PARTS)}
-    return [Job(f"{paths[stem].parent.name}.{stem}", FIXED, [], set(), paths[stem], cases,
+    return [Job(job_name(paths[stem]), FIXED, [], set(), paths[stem], cases,
                 {} if cases else dict.fromkeys(case_entries(entries, paths[stem]), ELSEWHERE))
             for stem, cases in run_lists.chosen_cases(run_lists.rows("quick.txt")).items()]

@@ -77,9 +77,11 @@ def name_faults(entries: list[Entry]) -> Iterator[str]:
     cases = {path: run_lists.cases_of(path) for path in run_lists.scripts(*run_lists.SCRIPT_PARTS)}
     short = {name for path in cases for name in (path.stem, *(f"{path.stem}.{case}"
                                                               for case in cases[path]))}
-    known = {*TASKS, *paths, *(f"{path.parent.name}.{path.stem}.{case}"
+    known = {*TASKS, *paths, *(f"{run_lists.job_name(path)}.{case}"
                                for path in cases for case in cases[path])}
     lines = collections.Counter(entry.name for entry in entries)
+    stems = collections.Counter(path.stem for path in cases)
+    yield from (f"{n} scripts have the name {stem}" for stem, n in stems.items() if n > 1)
     for file in ("quick.txt", "not_sanitized.txt"):
         yield from (f"{file}: no test {name}" for name in run_lists.rows(file).keys() - short)
     yield from (f"times.txt: no test {name}" for name in lines.keys() - known)

@@ -17,7 +17,7 @@ CHAT = ROOT / "node/xmpp/web/chat"
 sys.path.insert(0, str(ROOT / "tests/support"))
 sys.path.insert(0, str(ROOT / "deploy/cmake"))
 import api_types
-from browser import tools
+from web.browser import tools
 
 ARGUMENT = re.compile(r"\{\d\}")
 TRANSLATED = re.compile(r'\bt\(\s*"([^"]+)"')

@@ -7,7 +7,7 @@
     <groupId>presenced</groupId>
     <artifactId>test-tools</artifactId>
     <version>1</version>
-    <relativePath>../../support/pom.xml</relativePath>
+    <relativePath>../../support/tools/pom.xml</relativePath>
   </parent>
   <artifactId>smack-client</artifactId>
   <packaging>pom</packaging>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The web client's logic that needs no browser. tests/scenario/web_model.py runs it.
+// The web client's logic that needs no browser. tests/scenario/web/web_model.py runs it.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Counter } from "../../../../../node/xmpp/web/chat/model/counter";

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The web client's links, formatting, tables, mentions, quiet hours and plurals. tests/scenario/web_model.py runs it.
+// The web client's links, formatting, tables, mentions, quiet hours and plurals. tests/scenario/web/web_model.py runs it.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { translate } from "../../../../../node/xmpp/web/chat/model/catalog";

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Nodes of the publish-subscribe service: quotas, limits, and what a removed user leaves
- * behind. tests/scenario/pubsub.py has the table of privileges. */
+ * behind. tests/scenario/messages/pubsub.py has the table of privileges. */
 #include "tests/support/unit.h"
 
 #include "replication/apply/user/apply_pubsub.h"

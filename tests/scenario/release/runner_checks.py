@@ -1,0 +1,328 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""Planted faults that the test suite itself must report: crashes, undefined behaviour and skips.
+
+Also the runner's slices, its repeats after a time-out, and the progress of --release."""
+
+import contextlib
+import dataclasses
+import json
+import os
+import re
+import subprocess
+import sys
+import tempfile
+import textwrap
+import threading
+from pathlib import Path
+from xml.etree import ElementTree
+
+SUPPORT = Path(__file__).resolve().parents[2] / "support"
+sys.path.insert(0, str(SUPPORT))
+import cases
+import run_ci
+import run_commands
+import run_lists
+import run_schedule
+import run_slices
+import run_times
+from cases import case, expect
+from run_report import Result, Time, benchmark, needs_all, read_junit, write_junit
+from run_slices import Entry, Job
+from server import ROOT
+
+SCRIPT = f"""
+import pathlib, signal, sys
+sys.path.insert(0, {str(SUPPORT)!r})
+import cases, javascript, server
+runs = pathlib.Path(__file__).with_name("runs")
+with runs.open("a") as file:
+    file.write("x")
+is_first = runs.read_text() == "x"
+"""
+# name: (a case's body, which never looks at an exit status; the state that it must get)
+ENDINGS = {
+    "stopped": ("node.stop()", "passed"),
+    "killed": ("node.kill()", "passed"),
+    "declared": ("node.process.send_signal(signal.SIGABRT); node.process.expect_end(-6)", "passed"),
+    "aborted": ("node.process.send_signal(signal.SIGABRT); node.process.wait()", "failed"),
+    "restarted": (
+        "node.process.send_signal(signal.SIGABRT); node.process.wait(); node.start_blank()",
+        "failed",
+    ),
+    "hung": (
+        "node.process.send_signal(signal.SIGSTOP); node.begin_stop(); node.process.stop(0.1)",
+        "failed",
+    ),
+    "error_ignored": (
+        "node.process.send_signal(signal.SIGABRT)\n"
+        "try:\n    node.close()\nexcept AssertionError:\n    pass",
+        "failed",
+    ),
+}
+TIME_OUT = "cases.wait_ready('leader', lambda: not is_first, 0)"
+# name: (the bodies of the cases a and b; their states; how often the script runs)
+REPEATS = {
+    "one time-out": (TIME_OUT, "pass", ("flaky", "passed"), 2),
+    "two time-outs": ("cases.wait_ready('leader', bool, 0)", "pass", ("failed", "passed"), 2),
+    "a failure in the second run": (TIME_OUT, "cases.expect(is_first)", ("failed", "failed"), 2),
+    "a skip in the second run": (
+        f"{TIME_OUT}; raise cases.Skip('no server')", "pass", ("failed", "passed"), 2),
+    "a crash after the last case": (
+        TIME_OUT, "import atexit, os; atexit.register(os.kill, os.getpid(), signal.SIGKILL)",
+        ("failed", "passed"), 1),
+    "a lost message": ("cases.wait_for('message', bool, 0)", "pass", ("failed", "passed"), 1),
+    "a silent socket": ("raise TimeoutError", "pass", ("failed", "passed"), 1),
+    "a wrong answer too": (TIME_OUT, "cases.expect(not is_first)", ("failed", "failed"), 1),
+    "a time-out while cleaning up": (
+        f"try:\n    cases.expect(not is_first)\nfinally:\n    {TIME_OUT}",
+        "pass", ("failed", "passed"), 1),
+    "a time-out after a crash": (
+        "node = server.Server().start_blank(); node.process.send_signal(signal.SIGABRT)\n"
+        f"node.process.wait(); {TIME_OUT}", "pass", ("failed", "passed"), 1),
+}
+OVERFLOW = """
+#include <limits.h>
+#include <stddef.h>
+int LLVMFuzzerTestOneInput(const unsigned char *data, size_t size)
+{
+    volatile int sum = INT_MAX;
+    sum += (int)size;
+    return 0;
+}
+"""
+
+
+@contextlib.contextmanager
+def planted(bodies):
+    """A job of a script with these cases."""
+    text = SCRIPT + "".join(
+        f"@cases.case\ndef {name}():\n{textwrap.indent(body, '    ')}\n"
+        for name, body in bodies.items()
+    )
+    with tempfile.TemporaryDirectory() as folder:
+        script = Path(folder, f"planted_{os.getpid()}.py")
+        script.write_text(text + "sys.exit(cases.main())\n")
+        yield Job(f"planted.{script.stem}", 1, [], set(), script)
+    for log in run_commands.LOGS.glob(f"planted.{script.stem}.*"):
+        log.unlink()
+
+
+def by_case(results):
+    return {result.name.rpartition(".")[2]: result for result in results}
+
+
+def run_script(bodies, environment=None):
+    """{case: Result}, as the runner reads a script with these cases."""
+    with planted(bodies) as job:
+        return by_case(run_commands.tap("planted", job.script, [], 300, [], "", env=environment))
+
+
+@case
+def a_bad_ending_fails_its_case():
+    start = "node = server.Server().start_blank()\n"
+    results = run_script({name: start + body for name, (body, _) in ENDINGS.items()})
+    states = {name: result.state for name, result in results.items()}
+    expect(all(states[name] == state for name, (_, state) in ENDINGS.items()), states)
+
+
+@case
+def a_node_that_is_left_running_is_stopped_and_checked():
+    body = """node = server.Server().start_blank()
+node.begin_stop = lambda: node.process.send_signal(signal.SIGABRT)"""
+    results = run_script({"leaves_a_node": body})
+    states = {name: result.state for name, result in results.items()}
+    expect(states == {"leaves_a_node": "passed", "clean_end": "failed"}, states)
+
+
+@case
+def a_script_that_ends_early_fails():
+    results = run_script({"first": "pass", "leaves": "sys.exit(0)", "last": "pass"})
+    expect([result.state for result in results.values()] == ["passed", "failed"], results)
+
+
+@case
+def a_case_whose_body_does_not_run_fails():
+    """A decorator can hide that a case is a coroutine function."""
+    results = run_script({"wrapped": "async def body(): cases.expect(False)\nreturn body()",
+                          "generator": "yield"})
+    expect(results["wrapped"].state == results["generator"].state == "failed", results)
+
+
+@case
+def undefined_behaviour_fails_a_fuzzer():
+    presets = json.loads((ROOT / "CMakePresets.json").read_text())["configurePresets"]
+    options = next(p for p in presets if p["name"] == "fuzz")["cacheVariables"]
+    with tempfile.TemporaryDirectory() as folder:
+        Path(folder, "fuzzer.c").write_text(OVERFLOW)
+        compiler = [options["CMAKE_C_COMPILER"], *options["CMAKE_C_FLAGS"].split()]
+        subprocess.run([*compiler, "-fsanitize=fuzzer", "fuzzer.c"], cwd=folder, check=True)
+        done = subprocess.run(
+            ["./a.out", "-seed=1", "-runs=100"], cwd=folder, capture_output=True, text=True
+        )
+    expect(done.returncode != 0 and "signed integer overflow" in done.stderr, done)
+
+
+@case
+def a_failed_npm_install_fails_ci():
+    with tempfile.TemporaryDirectory() as folder:
+        body = f"javascript.library({folder + '/client'!r}, 'strophe.js@3')"
+        offline = {"npm_config_offline": "true", "npm_config_cache": f"{folder}/cache"}
+        result = run_script({"client": body}, offline)["client"]
+    expect(result.state == "skipped", result.state, result.why)
+    expect(run_lists.refuse_skip(result).state == "failed", result.why)
+
+
+@case
+def expected_skips_pass_ci():
+    listed = Result(next(iter(run_lists.rows("expected_skips.txt"))), "skipped", "a reason")
+    unsupported = run_script({"ipv6": "raise cases.Unsupported('it needs IPv6')"})["ipv6"]
+    expect(unsupported.why.endswith("it needs IPv6"), unsupported)
+    for result in (listed, needs_all("a.b", "slow"), benchmark("b"), unsupported):
+        expect(run_lists.refuse_skip(result).state == "skipped", result.name, result.why)
+
+
+@case
+def every_group_of_a_unit_test_counts():
+    report = ElementTree.fromstring(
+        """<testcase name="unit.x"><failure/><system-out>
+[  PASSED  ] 3 test(s).
+[  ERROR   ] --- 0 != 1
+[   LINE   ] --- test_x.c:9
+[  PASSED  ] 4 test(s).
+[  SKIPPED ] 1 test(s), listed below:
+[  FAILED  ] 2 test(s), listed below:
+</system-out></testcase>"""
+    )
+    results = run_commands.ctest_outcome(report, None, "")
+    expect([result.why for result in results] == [""] * 8 + ["0 != 1 test_x.c:9"] * 2)
+    states = [result.state for result in results]
+    expect([states.count(s) for s in ("passed", "skipped", "failed")] == [7, 1, 2], states)
+
+
+@case
+def only_a_timeout_is_repeated():
+    for name, (first, second, states, count) in REPEATS.items():
+        with planted({"a": first, "b": second}) as job:
+            [(_, results)] = run_schedule.run_scripts([job])
+            a, b = by_case(results)["a"], by_case(results)["b"]
+            runs = len(job.script.with_name("runs").read_text())
+            expect(((a.state, b.state), runs) == (states, count), name, results, runs)
+            expect("not ok 1 - a" in a.log.read_text(), name, "has lost the log of its failure")
+
+
+@case
+def a_script_that_does_not_end_has_timed_out():
+    with planted({"hangs": "signal.pause()"}) as job:
+        results = run_schedule.run_script(job, limit_s=1)
+    expect(run_schedule.has_only_timed_out(results), results)
+
+
+@case
+def scripts_that_wait_run_more_at_a_time():
+    capacity = run_commands.CORES + 1
+    for time, at_once in ((Time(100, 5), capacity * 8 // 3), (Time(100, 30), capacity),
+                          (Time(100, 150), 1)):
+        together, running, peak = threading.Barrier(at_once, timeout=60), [], []
+
+        def run(job, together=together, running=running, peak=peak):
+            running.append(job)
+            peak.append(len(running))
+            together.wait()
+            running.remove(job)
+            return []
+
+        jobs = [Job(str(n), 1, [Entry(str(n), 1, time)], set()) for n in range(2 * at_once)]
+        expect(len(list(run_schedule.side_by_side(jobs, run))) == len(jobs))
+        expect(max(peak) == at_once, time, peak)
+
+
+@case
+def every_case_is_fixed_or_in_one_slice():
+    faults = run_times.faults(run_slices.read())
+    expect(not faults, *faults)
+
+
+@case
+def the_runner_knows_the_cases_of_every_script():
+    """It finds them by their decorators, so a script must not register one in another way."""
+    for script in run_lists.scripts(*run_lists.SCRIPT_PARTS):
+        calls = re.findall(r"(?m)^(?:cases\.)?case\(|^ +@(?:cases\.)?case$", script.read_text())
+        expect(run_lists.cases_of(script) and not calls, script, calls)
+
+
+@case
+def wrong_lines_of_times_are_named():
+    entries = run_slices.read()
+    line, last = entries[-1], run_slices.count(entries)
+    for wrong, words in (
+        ([*entries, dataclasses.replace(line, slice=1)], "has 2 lines"),
+        ([*entries, Entry("scenario.rooms.absent", 1, Time(1, 1))], "no test scenario.rooms"),
+        ([*entries, Entry("scenario.rooms.options", 1, Time(1, 1), ("x",))], "unknown need x"),
+        ([*entries, Entry("scenario.rooms.options", last + 2, Time(1, 1))], "is empty"),
+        ([*entries, Entry("scenario.availability.one_service", 1, Time(1, 1))], "runs 2 times"),
+        ([entry for entry in entries if entry.name != "fuzz.all"], "no line for fuzz.all"),
+    ):
+        faults = run_times.faults(wrong)
+        expect(len(faults) == 1 and words in faults[0], words, faults)
+
+
+@case
+def a_script_without_a_line_is_in_a_slice():
+    entries = [entry for entry in run_slices.read() if entry.name != "scenario.accounts"]
+    jobs = [job for job in run_slices.jobs(entries) if job.name == "scenario.accounts"]
+    expect(len(jobs) == 1 and 1 <= jobs[0].slice <= run_slices.count(entries), jobs)
+
+
+@case
+def a_refresh_moves_only_what_does_not_fit():
+    def places(*results):
+        with tempfile.TemporaryDirectory() as folder:
+            report, times = Path(folder, "junit.xml"), Path(folder, "times.txt")
+            write_junit(list(results), report)
+            times.touch()
+            run_slices.write(run_times.refreshed(run_slices.read(), read_junit(report)), times)
+            return {entry.name: entry for entry in run_slices.read(times)}
+
+    def measured(state, seconds):
+        return Result("a", state, time=Time(seconds, 1), entry="scenario.accounts")
+
+    before = places()
+    expect(places(measured("failed", 1)) == before, "the time of a failure counts")
+    after = places(measured("passed", 1))
+    expect([name for name in before if before[name] != after[name]] == ["scenario.accounts"])
+    after = places(measured("passed", run_times.SLICE_LIMIT_S + 1))
+    moved = [name for name in before if before[name].slice != after[name].slice]
+    expect(moved == ["scenario.accounts"], moved)
+
+
+@case
+def a_release_continues_with_what_has_not_passed():
+    good, bad = (Job(name, 1, [], set()) for name in ("good", "bad"))
+    passed = [Result("good", "passed", time=Time(2, 1), entry="good"), Result("slow", "flaky", "x")]
+    with tempfile.TemporaryDirectory() as folder:
+        def progress(tree, keeps_other_trees=False):
+            return run_ci.Progress(Path(folder, "release"), tree, keeps_other_trees)
+
+        progress("one").add(good, passed)
+        progress("one").add(bad, [*passed, Result("bad", "failed")])
+        expect(progress("one").results(good) == passed and not progress("one").has(bad))
+        expect(progress("two", keeps_other_trees=True).has(good))
+        expect(not progress("two").has(good), "another commit's result counts for a release")
+
+
+@case
+def a_new_file_makes_another_tree():
+    with tempfile.TemporaryDirectory() as folder:
+        git = ["git", "-C", folder, "-c", "user.name=a", "-c", "user.email=a@example.org"]
+        subprocess.run([*git, "init", "-q"], check=True)
+        subprocess.run([*git, "commit", "-q", "--allow-empty", "-m", "a"], check=True)
+        names = {run_ci.tree_name(Path(folder))}
+        for text in ("one", "two"):
+            Path(folder, "new.c").write_text(text)
+            names.add(run_ci.tree_name(Path(folder)))
+    expect(len(names) == 3, names)
+
+
+if __name__ == "__main__":
+    sys.exit(cases.main())
