@@ -126,7 +126,7 @@ int main(int argc, char **argv)
 {
     (void)signal(SIGPIPE, SIG_IGN);
     cli_output_setup();
-    struct cli_command command;
+    CLEANUP(cli_command_done) struct cli_command command = {0};
     CLEANUP(arena_done) struct arena arena = {0};
     const struct cli_verb_table all = verbs_collect(&arena);
     int exit_code = cli_command_parse(&command, all.verbs, all.count, argc, argv);

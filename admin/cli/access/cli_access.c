@@ -21,17 +21,14 @@ enum { CLI_ACCESS_PEM_MAX = 64 * 1024 };
 static int cli_access_add_token(struct cli_command *command)
 {
     Admin__CreateApiTokenRequest request = ADMIN__CREATE_API_TOKEN_REQUEST__INIT;
-    int exit_code = CLI_EXIT_OK;
     request.holder = UNCONST(command->args[0]);
     request.role = cli_command_text(command, "role");
     if (!cli_time_seconds(command, "valid", &request.valid_seconds))
         return CLI_EXIT_USAGE;
-    CLEANUP(cli_command_release)
-    Admin__AdminCredential *made =
-        CLI_CALL(command, ApiTokenService_Create, &request, &exit_code);
+    Admin__AdminCredential *made = CLI_CALL(command, ApiTokenService_Create, &request);
     if (made && !cli_command_print(command, made))
         (void)puts(made->token);
-    return exit_code;
+    return command->exit_code;
 }
 
 /* The file is created first, so that no certificate is issued if that fails. */
@@ -40,7 +37,6 @@ static int cli_access_add_certificate(struct cli_command *command)
     Admin__CreateAdminCertificateRequest request =
         ADMIN__CREATE_ADMIN_CERTIFICATE_REQUEST__INIT;
     const char *path = command->args[1];
-    int exit_code = CLI_EXIT_OK;
     if (!cli_time_seconds(command, "valid", &request.valid_seconds))
         return CLI_EXIT_USAGE;
     const int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
@@ -50,9 +46,8 @@ static int cli_access_add_certificate(struct cli_command *command)
     }
     request.holder = UNCONST(command->args[0]);
     request.role = cli_command_text(command, "role");
-    CLEANUP(cli_command_release)
-    Admin__AdminCredential *made =
-        CLI_CALL(command, AdminCertificateService_Create, &request, &exit_code);
+    Admin__AdminCredential *made = CLI_CALL(command, AdminCertificateService_Create, &request);
+    int exit_code = command->exit_code;
     if (made && (dprintf(fd, "%s%s", made->certificate, made->key) < 0 || fsync(fd) < 0)) {
         cli_output_error(NULL, "cannot write %s: %s", path, strerror(errno));
         exit_code = CLI_EXIT_REFUSED;
@@ -63,7 +58,7 @@ static int cli_access_add_certificate(struct cli_command *command)
         return exit_code;
     }
     explicit_bzero(made->key, strlen(made->key));
-    /* The CA's own expiry limits it, and a node of an earlier release always gives a year. */
+    /* The CA's own expiry limits it. */
     if (request.valid_seconds &&
         made->expires_us / 1000000 - made->created_us / 1000000 != request.valid_seconds)
         cli_output_error(NULL,
@@ -102,14 +97,11 @@ static int cli_access_list(struct cli_command *command)
 static int cli_access_finish(struct cli_command *command, const struct rpc_signature *method,
                              const ProtobufCMessage *request, bool is_removal)
 {
-    int exit_code = CLI_EXIT_OK;
-    CLEANUP(cli_command_release)
-    Admin__AdminCredential *c =
-        CLI_CALL_AS(Admin__AdminCredential, command, method, request, &exit_code);
+    Admin__AdminCredential *c = CLI_CALL_AS(Admin__AdminCredential, command, method, request);
     if (c && !cli_command_print(command, c))
         (void)printf("%s of %s %s\n", c->name, c->holder,
                      is_removal && !c->role[0] ? "is no longer revoked" : "revoked");
-    return exit_code;
+    return command->exit_code;
 }
 
 static int cli_access_remove(struct cli_command *command)

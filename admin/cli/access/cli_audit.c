@@ -57,11 +57,11 @@ static void audit_print_record(const struct audit_output *out, const audit_recor
         (void)json_dumpf(record, stdout, JSON_COMPACT | JSON_ENSURE_ASCII);
         (void)putchar('\n');
         json_decref(record);
-    } else if (out->table) { /* an older node sends no summary */
+    } else if (out->table) {
         cli_output_row(out->table,
                        (const char *[]){cli_output_time(time, r->time_us), r->caller, r->method,
-                                        r->code, r->summary[0] ? r->summary : r->request,
-                                        r->request, r->users, r->node, r->address, r->message});
+                                        r->code, r->summary, r->request, r->users, r->node,
+                                        r->address, r->message});
     } else {
         (void)json_array_append_new(out->records, rpc_json_of(&r->base));
     }
@@ -78,12 +78,9 @@ static char *audit_option(const struct cli_command *command, const char *name,
 static int audit_fetch(struct cli_command *command, Admin__ListAuditRecordsRequest *request,
                        uint32_t left, const struct audit_output *out, struct arena *arena)
 {
-    int exit_code = CLI_EXIT_OK;
     do {
         request->page_size = left;
-        CLEANUP(cli_command_release)
-        Admin__AuditRecordList *page =
-            CLI_CALL(command, AuditRecordService_List, request, &exit_code);
+        Admin__AuditRecordList *page = CLI_CALL(command, AuditRecordService_List, request);
         if (page && out->is_csv && !request->page_token[0])
             audit_print_csv((const char *[]){"time", "caller", "address", "node", "summary",
                                              "method", "code", "message", "users", "request",
@@ -93,7 +90,7 @@ static int audit_fetch(struct cli_command *command, Admin__ListAuditRecordsReque
             audit_print_record(out, page->records[i]);
         request->page_token = arena_text(arena, span_text(page ? page->next_page_token : ""));
     } while (left > 0 && request->page_token[0]);
-    return exit_code;
+    return command->exit_code;
 }
 
 int cli_audit_run(struct cli_command *command)

@@ -4,7 +4,6 @@
 #include <stdio.h>
 
 #include "admin/cli/core/cli_pages.h"
-#include "base/util/cleanup.h"
 #include "presenced/admin/v1/second_factor.rpc.h"
 
 static void cli_totp_add_rows(struct cli_table *table, const void *page)
@@ -38,18 +37,16 @@ static int cli_totp_list(struct cli_command *command)
 static int cli_totp_change(struct cli_command *command)
 {
     Admin__SecondFactorRequest request = ADMIN__SECOND_FACTOR_REQUEST__INIT;
-    int exit_code = CLI_EXIT_OK;
     request.user = UNCONST(command->args[0]);
-    CLEANUP(cli_command_release)
-    Admin__SecondFactor *f = CLI_CALL_AS(Admin__SecondFactor, command, command->verb->data,
-                                         &request.base, &exit_code);
+    Admin__SecondFactor *f =
+        CLI_CALL_AS(Admin__SecondFactor, command, command->verb->data, &request.base);
     if (!f || cli_command_print(command, f))
-        return exit_code;
+        return command->exit_code;
     if (f->notice[0])
         cli_output_error(NULL, "warning: %s", f->notice);
     if (!f->secret[0]) {
         (void)printf("%s has no second factor\n", f->user);
-        return exit_code;
+        return command->exit_code;
     }
     (void)printf(
         "Enter this secret in the authenticator app of %s. It is not shown again.\n"
@@ -57,7 +54,7 @@ static int cli_totp_change(struct cli_command *command)
         f->user, f->secret, f->uri);
     for (size_t i = 0; i < f->n_recovery_codes; i++)
         (void)printf("  %s\n", f->recovery_codes[i]);
-    return exit_code;
+    return command->exit_code;
 }
 
 static const struct cli_verb cli_totp_verb_rows[] = {

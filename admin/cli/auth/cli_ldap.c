@@ -30,13 +30,10 @@ static int cli_ldap_cancel(struct cli_command *command)
 static int cli_ldap_status(struct cli_command *command)
 {
     Admin__ObjectRequest request = ADMIN__OBJECT_REQUEST__INIT;
-    int exit_code = CLI_EXIT_OK;
     request.name = UNCONST(command->args[0]);
-    CLEANUP(cli_command_release)
-    Admin__LdapSyncStatus *status =
-        CLI_CALL(command, LdapService_GetSyncStatus, &request, &exit_code);
+    Admin__LdapSyncStatus *status = CLI_CALL(command, LdapService_GetSyncStatus, &request);
     if (!status || cli_command_print(command, status))
-        return exit_code;
+        return command->exit_code;
     char buffer[CLI_OUTPUT_CELL];
     (void)printf("state:         %s\n", status->state);
     (void)printf("last success:  %s\n", status->last_success_us
@@ -46,13 +43,13 @@ static int cli_ldap_status(struct cli_command *command)
                                             ? cli_output_time(buffer, status->next_sync_us)
                                             : "not scheduled");
     if (!status->job)
-        return exit_code;
+        return command->exit_code;
     CLEANUP(strbuf_done) struct strbuf counts = {0};
     cli_job_counts(status->job, &counts);
     (void)printf("job:           %s\nprogress:      %u of %u entries: %s\n", status->job->name,
                  status->job->processed, status->job->total, counts.data);
     cli_output_line("message:       %s", status->job->message);
-    return exit_code;
+    return command->exit_code;
 }
 
 static const struct cli_flag cli_ldap_sync_flags[] = {

@@ -3,7 +3,6 @@
 
 #include <stdio.h>
 
-#include "base/util/cleanup.h"
 #include "presenced/admin/v1/oauth.rpc.h"
 
 /* Calls a method that answers with the keys, and prints them. */
@@ -11,12 +10,9 @@ static int oauth_print_keys(struct cli_command *command, const struct rpc_signat
                             const ProtobufCMessage *request)
 {
     static const char *const headers[] = {"USE", "SOURCE", "CREATED", "EXPIRES", "KEY ID"};
-    int exit_code = CLI_EXIT_OK;
-    CLEANUP(cli_command_release)
-    Admin__OauthKeyList *list =
-        CLI_CALL_AS(Admin__OauthKeyList, command, method, request, &exit_code);
+    Admin__OauthKeyList *list = CLI_CALL_AS(Admin__OauthKeyList, command, method, request);
     if (!list || cli_command_print(command, list))
-        return exit_code;
+        return command->exit_code;
     struct cli_table *table = cli_output_table(headers, COUNT_OF(headers));
     for (size_t i = 0; i < list->n_keys; i++) {
         const Admin__OauthKey *key = list->keys[i];
@@ -28,7 +24,7 @@ static int oauth_print_keys(struct cli_command *command, const struct rpc_signat
         cli_output_row(table, cells);
     }
     cli_output_print(table);
-    return exit_code;
+    return command->exit_code;
 }
 
 static int oauth_run_keys(struct cli_command *command)
@@ -54,15 +50,13 @@ static int oauth_run_revoke(struct cli_command *command)
     request.user = UNCONST(command->args[0]);
     if (client)
         request.client_id = UNCONST(client);
-    int exit_code = CLI_EXIT_OK;
-    CLEANUP(cli_command_release)
     Admin__RevokeOauthTokensResponse *answer =
-        CLI_CALL(command, OauthService_RevokeTokens, &request, &exit_code);
+        CLI_CALL(command, OauthService_RevokeTokens, &request);
     if (answer && answer->warning[0])
         cli_output_error(NULL, "warning: %s", answer->warning);
     if (answer && !cli_command_print(command, answer))
         (void)printf("tokens of %s revoked\n", answer->user);
-    return exit_code;
+    return command->exit_code;
 }
 
 static const struct cli_flag rotate_flags[] = {

@@ -4,7 +4,6 @@
 #include <poll.h>
 #include <stdio.h>
 
-#include "base/util/cleanup.h"
 #include "presenced/admin/v1/sso.rpc.h"
 
 enum { SSO_POLL_MS = 250 };
@@ -14,14 +13,13 @@ static int sso_run_export(struct cli_command *command)
     Admin__ExportSsoMetadataRequest request = ADMIN__EXPORT_SSO_METADATA_REQUEST__INIT;
     const bool is_saml = strcmp(command->verb->word, "metadata") == 0;
     request.renew = cli_command_flag(command, "renew") != NULL;
-    int exit_code = request.renew ? cli_command_confirm(command, "replace the SAML", "key") : 0;
+    const int exit_code =
+        request.renew ? cli_command_confirm(command, "replace the SAML", "key") : 0;
     if (exit_code)
         return exit_code;
-    CLEANUP(cli_command_release)
-    Admin__SsoMetadata *answer =
-        CLI_CALL(command, SsoService_ExportMetadata, &request, &exit_code);
+    Admin__SsoMetadata *answer = CLI_CALL(command, SsoService_ExportMetadata, &request);
     if (!answer || cli_command_print(command, answer))
-        return exit_code;
+        return command->exit_code;
     if (is_saml)
         (void)puts(answer->metadata);
     else if (strcmp(command->verb->word, "logout-uris") == 0)
@@ -30,7 +28,7 @@ static int sso_run_export(struct cli_command *command)
     else
         for (size_t i = 0; i < answer->n_redirect_uris; i++)
             (void)puts(answer->redirect_uris[i]);
-    return exit_code;
+    return command->exit_code;
 }
 
 static int sso_print_test(struct cli_command *command, const Admin__SsoTest *test)
@@ -52,23 +50,20 @@ static int sso_print_test(struct cli_command *command, const Admin__SsoTest *tes
 static int sso_run_test(struct cli_command *command)
 {
     Admin__SsoTestRequest request = ADMIN__SSO_TEST_REQUEST__INIT;
-    int exit_code = CLI_EXIT_OK;
     request.provider = UNCONST(command->args[0]);
-    CLEANUP(cli_command_release)
-    Admin__SsoTest *started = CLI_CALL(command, SsoService_StartTest, &request, &exit_code);
+    Admin__SsoTest *started = CLI_CALL(command, SsoService_StartTest, &request);
     if (!started)
-        return exit_code;
+        return command->exit_code;
     if (cli_command_flag(command, "no-wait")) {
         if (!cli_command_print(command, started))
             (void)puts(started->url);
-        return exit_code;
+        return command->exit_code;
     }
     (void)fprintf(stderr, "Open this in a browser and log in:\n%s\n", started->url);
     for (;; (void)poll(NULL, 0, SSO_POLL_MS)) {
-        CLEANUP(cli_command_release)
-        Admin__SsoTest *test = CLI_CALL(command, SsoService_GetTest, &request, &exit_code);
+        Admin__SsoTest *test = CLI_CALL(command, SsoService_GetTest, &request);
         if (!test)
-            return exit_code;
+            return command->exit_code;
         if (strcmp(test->state, "waiting") != 0)
             return sso_print_test(command, test);
     }
@@ -78,18 +73,16 @@ static int sso_run_lockouts(struct cli_command *command)
 {
     static const char *const headers[] = {"USER", "LOSES"};
     Admin__ListLockoutsRequest request = ADMIN__LIST_LOCKOUTS_REQUEST__INIT;
-    int exit_code = CLI_EXIT_OK;
-    CLEANUP(cli_command_release)
-    Admin__Lockouts *list = CLI_CALL(command, SsoService_ListLockouts, &request, &exit_code);
+    Admin__Lockouts *list = CLI_CALL(command, SsoService_ListLockouts, &request);
     if (!list || cli_command_print(command, list))
-        return exit_code;
+        return command->exit_code;
     struct cli_table *table = cli_output_table(headers, COUNT_OF(headers));
     for (size_t i = 0; i < list->n_users; i++)
         cli_output_row(table, (const char *[]){list->users[i]->user, list->users[i]->loses});
     cli_output_print(table);
     if (list->total > list->n_users)
         cli_output_error(NULL, "warning: the list is cut; %s", list->summary);
-    return exit_code;
+    return command->exit_code;
 }
 
 static const struct cli_flag sso_metadata_flags[] = {

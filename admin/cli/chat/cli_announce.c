@@ -3,7 +3,6 @@
 
 #include <stdio.h>
 
-#include "base/util/cleanup.h"
 #include "presenced/admin/v1/admin.rpc.h"
 
 static int cli_announce_send(struct cli_command *command)
@@ -16,13 +15,10 @@ static int cli_announce_send(struct cli_command *command)
         request.kind = ADMIN__ANNOUNCE_REQUEST__KIND__DAY;
     else if (command->is_welcome)
         request.kind = ADMIN__ANNOUNCE_REQUEST__KIND__WELCOME;
-    int exit_code = CLI_EXIT_OK;
-    CLEANUP(cli_command_release)
-    Admin__AnnounceResponse *answer =
-        CLI_CALL(command, AnnouncementService_Send, &request, &exit_code);
+    Admin__AnnounceResponse *answer = CLI_CALL(command, AnnouncementService_Send, &request);
     if (answer && !cli_command_print(command, answer))
         (void)printf(request.text[0] ? "announced\n" : "announcement removed\n");
-    return exit_code;
+    return command->exit_code;
 }
 
 static int cli_announce_list(struct cli_command *command)
@@ -30,12 +26,10 @@ static int cli_announce_list(struct cli_command *command)
     static const char *const headers[] = {"KIND", "SINCE", "SUBJECT", "TEXT"};
     static const char *const kinds[] = {"now", "daily", "welcome"};
     Admin__ListAnnouncementsRequest request = ADMIN__LIST_ANNOUNCEMENTS_REQUEST__INIT;
-    int exit_code = CLI_EXIT_OK;
-    CLEANUP(cli_command_release)
     Admin__ListAnnouncementsResponse *list =
-        CLI_CALL(command, AnnouncementService_List, &request, &exit_code);
+        CLI_CALL(command, AnnouncementService_List, &request);
     if (!list || cli_command_print(command, list))
-        return exit_code;
+        return command->exit_code;
     struct cli_table *table = cli_output_table(headers, 4);
     for (size_t i = 0; i < list->n_announcements; i++) {
         const Admin__Announcement *a = list->announcements[i];

@@ -30,18 +30,16 @@ static int cli_archive_keep(struct cli_command *command)
     }
     CLEANUP(strbuf_done) struct strbuf loss = {0};
     cli_retention_policy_size(command, &request, &loss);
-    int exit_code = loss.size ? cli_command_ask(command, loss.data) : CLI_EXIT_OK;
+    const int exit_code = loss.size ? cli_command_ask(command, loss.data) : CLI_EXIT_OK;
     if (exit_code != CLI_EXIT_OK)
         return exit_code;
-    CLEANUP(cli_command_release)
-    Admin__KeepArchiveResponse *answer =
-        CLI_CALL(command, ArchiveService_Keep, &request, &exit_code);
+    Admin__KeepArchiveResponse *answer = CLI_CALL(command, ArchiveService_Keep, &request);
     if (answer && answer->warning[0])
         cli_output_error(NULL, "warning: %s", answer->warning);
     if (answer && !cli_command_print(command, answer))
         (void)printf("archives of %zu %s and %zu teams: %s\n", request.n_users,
                      has_room ? "users or rooms" : "users", request.n_teams, request.policy);
-    return exit_code;
+    return command->exit_code;
 }
 
 static int cli_archive_purge(struct cli_command *command)
@@ -61,15 +59,12 @@ static int cli_archive_purge(struct cli_command *command)
     const int refused = cli_command_confirm(command, "purge the archive of", command->args[0]);
     if (refused != 0)
         return refused;
-    int exit_code = CLI_EXIT_OK;
-    CLEANUP(cli_command_release)
-    Admin__PurgeArchiveResponse *answer =
-        CLI_CALL(command, ArchiveService_Purge, &request, &exit_code);
+    Admin__PurgeArchiveResponse *answer = CLI_CALL(command, ArchiveService_Purge, &request);
     if (!answer || cli_command_print(command, answer))
-        return exit_code;
+        return command->exit_code;
     (void)printf("archive of %s purged\n", request.user);
     cli_grace_print(answer->grace_days, "archive", request.user);
-    return exit_code;
+    return command->exit_code;
 }
 
 static const struct cli_flag archive_purge_flags[] = {

@@ -105,27 +105,23 @@ static void compliance_print(const Admin__RecordedMessage *m, json_t *all)
 
 static int compliance_await(struct cli_command *command, const search_request *request)
 {
-    int exit_code = CLI_EXIT_OK;
-    CLEANUP(cli_command_release)
-    Admin__Job *job = cli_job_await(command, request->job, &exit_code);
+    Admin__Job *job = cli_job_await(command, request->job);
 
     if (job && strcmp(job->state, "failed") == 0) {
         cli_output_error(NULL, "the search %s has failed: %s", job->name, job->message);
         return CLI_EXIT_REFUSED;
     }
-    return exit_code;
+    return command->exit_code;
 }
 
 /* Leaves the rest of the search to a job. */
 static int compliance_continue_in_job(struct cli_command *command, search_request *request,
                                       struct arena *arena)
 {
-    int exit_code = CLI_EXIT_OK;
-    CLEANUP(cli_command_release)
-    Admin__Job *job = CLI_CALL(command, ComplianceService_StartSearch, request, &exit_code);
+    Admin__Job *job = CLI_CALL(command, ComplianceService_StartSearch, request);
 
     if (!job)
-        return exit_code;
+        return command->exit_code;
     (void)fflush(stdout);
     (void)fprintf(
         stderr, "the search continues in a job; to stop it: presencectl compliance cancel %s\n",
@@ -143,11 +139,10 @@ static int compliance_fetch(struct cli_command *command, search_request *request
 
     while (exit_code == CLI_EXIT_OK) {
         request->page_size = left;
-        CLEANUP(cli_command_release)
         Admin__SearchMessagesResponse *page =
-            CLI_CALL(command, ComplianceService_Search, request, &exit_code);
+            CLI_CALL(command, ComplianceService_Search, request);
         if (!page)
-            break;
+            return command->exit_code;
         if (!all && !request->page_token[0] && !page->next_page_token[0] && !page->n_messages)
             (void)fputs("no message matches\n", stderr);
         for (size_t i = 0; i < page->n_messages && left > 0; i++, left--)
@@ -222,10 +217,10 @@ static int compliance_download(struct cli_command *command, char *id, struct cli
     int exit_code = CLI_EXIT_OK;
 
     for (request.id = id;;) {
-        CLEANUP(cli_command_release)
-        export_piece *piece =
-            CLI_CALL(command, ComplianceService_ReadExport, &request, &exit_code);
-        if (!piece || request.cancel)
+        export_piece *piece = CLI_CALL(command, ComplianceService_ReadExport, &request);
+        if (!piece)
+            return command->exit_code;
+        if (request.cancel)
             return exit_code;
         if (shows_progress)
             (void)fputs("\r\033[K", stderr);
@@ -255,17 +250,15 @@ static int compliance_export(struct cli_command *command)
 
     if (!compliance_criteria(command, 1, &arena, &criteria))
         return CLI_EXIT_USAGE;
-    int exit_code = cli_new_file_create(&file, command->args[0]);
+    const int exit_code = cli_new_file_create(&file, command->args[0]);
     if (exit_code != CLI_EXIT_OK)
         return exit_code;
     (void)localtime_r(&now, &local);
     request.criteria = &criteria;
     request.format = cli_command_text(command, "format");
     request.utc_offset_minutes = (int32_t)(local.tm_gmtoff / 60);
-    CLEANUP(cli_command_release)
-    export_piece *opened =
-        CLI_CALL(command, ComplianceService_OpenExport, &request, &exit_code);
-    return opened ? compliance_download(command, opened->id, &file) : exit_code;
+    export_piece *opened = CLI_CALL(command, ComplianceService_OpenExport, &request);
+    return opened ? compliance_download(command, opened->id, &file) : command->exit_code;
 }
 
 static const struct cli_verb compliance_verb_rows[] = {

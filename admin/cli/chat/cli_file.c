@@ -2,7 +2,6 @@
 #include "admin/cli/chat/cli_file.h"
 
 #include "admin/cli/core/cli_pages.h"
-#include "base/util/cleanup.h"
 #include "base/util/macros.h"
 #include "presenced/admin/v1/shared_file.rpc.h"
 
@@ -62,38 +61,34 @@ static int files_run_remove(struct cli_command *command)
 
     request.link = UNCONST(command->args[0]);
     request.erase = cli_command_flag(command, "erase") != NULL;
-    int exit_code = cli_command_confirm(
+    const int exit_code = cli_command_confirm(
         command, request.erase ? "permanently erase the file" : "remove the file",
         request.link);
     if (exit_code != 0)
         return exit_code;
-    CLEANUP(cli_command_release)
-    Admin__SharedFile *file = CLI_CALL(command, SharedFileService_Remove, &request, &exit_code);
+    Admin__SharedFile *file = CLI_CALL(command, SharedFileService_Remove, &request);
     if (file && file->warning[0])
         cli_output_error(NULL, "warning: %s", file->warning);
     if (!file || cli_command_print(command, file))
-        return exit_code;
+        return command->exit_code;
     if (file->seconds_left)
         cli_output_line("file %s removed; `file restore` brings it back for %s", file->id,
                         cli_output_duration(left, file->seconds_left));
     else
         cli_output_line("file %s erased, unless a hold or the compliance record keeps a copy",
                         file->id);
-    return exit_code;
+    return command->exit_code;
 }
 
 static int files_run_restore(struct cli_command *command)
 {
     Admin__RestoreSharedFileRequest request = ADMIN__RESTORE_SHARED_FILE_REQUEST__INIT;
-    int exit_code = CLI_EXIT_OK;
 
     request.link = UNCONST(command->args[0]);
-    CLEANUP(cli_command_release)
-    Admin__SharedFile *file =
-        CLI_CALL(command, SharedFileService_Restore, &request, &exit_code);
+    Admin__SharedFile *file = CLI_CALL(command, SharedFileService_Restore, &request);
     if (file && !cli_command_print(command, file))
         cli_output_line("file %s restored", file->id);
-    return exit_code;
+    return command->exit_code;
 }
 
 static const struct cli_verb files_verbs[] = {

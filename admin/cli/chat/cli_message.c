@@ -31,7 +31,6 @@ static int message_run_send(struct cli_command *command)
 {
     Admin__SendMessageRequest request = ADMIN__SEND_MESSAGE_REQUEST__INIT;
     CLEANUP(strbuf_done) struct strbuf text = {0};
-    int exit_code = CLI_EXIT_OK;
 
     if (command->given_count != 1 + (size_t)(cli_command_flag(command, "id") != NULL)) {
         cli_output_error(NULL, "give one of --user, --team and --room, once");
@@ -44,11 +43,9 @@ static int message_run_send(struct cli_command *command)
     request.room = cli_command_text(command, "room");
     request.id = cli_command_text(command, "id");
     request.text = text.data;
-    CLEANUP(cli_command_release)
-    Admin__SendMessageResponse *answer =
-        CLI_CALL(command, MessageService_Send, &request, &exit_code);
+    Admin__SendMessageResponse *answer = CLI_CALL(command, MessageService_Send, &request);
     if (!answer)
-        return exit_code;
+        return command->exit_code;
     if (!cli_command_print(command, answer))
         (void)printf("%u sent, %u sent before with this ID, %zu refused\n", answer->sent,
                      answer->duplicates, answer->n_refused);

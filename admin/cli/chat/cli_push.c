@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/cli/chat/cli_push.h"
 
-#include "base/util/cleanup.h"
 #include "presenced/admin/v1/push.rpc.h"
 
 static int push_run_devices(struct cli_command *command)
@@ -9,17 +8,15 @@ static int push_run_devices(struct cli_command *command)
     static const char *const headers[] = {"RESOURCE", "APP OR SERVICE", "REGISTERED",
                                           "LAST PUSH", "LAST ERROR"};
     Admin__PushDevicesRequest request = ADMIN__PUSH_DEVICES_REQUEST__INIT;
-    int exit_code = CLI_EXIT_OK;
 
     request.user = UNCONST(command->args[0]);
-    CLEANUP(cli_command_release)
-    Admin__PushDeviceList *list = CLI_CALL_AS(Admin__PushDeviceList, command,
-                                              command->verb->data, &request.base, &exit_code);
+    Admin__PushDeviceList *list =
+        CLI_CALL_AS(Admin__PushDeviceList, command, command->verb->data, &request.base);
     if (!list || cli_command_print(command, list))
-        return exit_code;
+        return command->exit_code;
     if (strcmp(command->verb->word, "forget") == 0) {
         cli_output_line("removed registrations: %zu", list->n_devices);
-        return exit_code;
+        return command->exit_code;
     }
     struct cli_table *table = cli_output_table(headers, COUNT_OF(headers));
     for (size_t i = 0; i < list->n_devices; i++) {
@@ -33,7 +30,7 @@ static int push_run_devices(struct cli_command *command)
         cli_output_row(table, cells);
     }
     cli_output_print(table);
-    return exit_code;
+    return command->exit_code;
 }
 
 static const struct cli_verb push_verbs[] = {

@@ -172,51 +172,51 @@ static void room_print(const Admin__Room *room)
     cli_output_print(table);
 }
 
-/* Replaces the room with one that also has the next page of its members and occupants. */
-static int room_read_more(struct cli_command *command, Admin__Room **room)
+/* Reads the remaining pages of members and occupants. Returns the whole room, in the arena, or
+ * NULL after an error. */
+static const Admin__Room *room_read_rest(struct cli_command *command, const Admin__Room *page,
+                                         struct arena *arena)
 {
     CLEANUP(strbuf_done) struct strbuf bytes = {0};
-    Admin__GetRoomRequest request = ADMIN__GET_ROOM_REQUEST__INIT;
-    int exit_code = CLI_EXIT_OK;
+    ProtobufCMessage *whole = NULL;
 
-    request.room = (*room)->room;
-    request.page_token = (*room)->next_page_token;
-    CLEANUP(cli_command_release)
-    Admin__Room *page = CLI_CALL(command, RoomService_Get, &request, &exit_code);
-    if (!page)
-        return exit_code;
-    /* Unpacking two messages in a row joins their lists. */
-    Admin__Room earlier = ADMIN__ROOM__INIT;
-    earlier.members = (*room)->members;
-    earlier.n_members = (*room)->n_members;
-    earlier.inside = (*room)->inside;
-    earlier.n_inside = (*room)->n_inside;
-    rpc_message_pack(&earlier.base, &bytes);
+    while (page->next_page_token[0]) {
+        Admin__GetRoomRequest request = ADMIN__GET_ROOM_REQUEST__INIT;
+        Admin__Room lists = ADMIN__ROOM__INIT;
+        lists.members = page->members;
+        lists.n_members = page->n_members;
+        lists.inside = page->inside;
+        lists.n_inside = page->n_inside;
+        rpc_message_pack(&lists.base, &bytes);
+        request.room = page->room;
+        request.page_token = page->next_page_token;
+        page = CLI_CALL(command, RoomService_Get, &request);
+        if (!page)
+            return NULL;
+    }
+    /* Unpacking several messages in a row joins their lists. */
     rpc_message_pack(&page->base, &bytes);
-    cli_command_release((void *)room);
-    *room = (Admin__Room *)protobuf_c_message_unpack(&admin__room__descriptor, NULL, bytes.size,
-                                                     (const uint8_t *)bytes.data);
-    return *room ? CLI_EXIT_OK : CLI_EXIT_REFUSED;
+    if (rpc_message_unpack_large(&admin__room__descriptor, strbuf_span(&bytes), SIZE_MAX, arena,
+                                 &whole) < 0) {
+        cli_output_error(NULL, "the node's response is invalid");
+        command->exit_code = CLI_EXIT_REFUSED;
+        return NULL;
+    }
+    return (const Admin__Room *)whole;
 }
 
 /* Calls a method that answers with the room, and shows it. */
 static int room_call(struct cli_command *command, const struct rpc_signature *method,
                      const ProtobufCMessage *request)
 {
-    int exit_code = CLI_EXIT_OK;
-    CLEANUP(cli_command_release)
-    Admin__Room *room = CLI_CALL_AS(Admin__Room, command, method, request, &exit_code);
+    CLEANUP(arena_done) struct arena arena = {0};
+    const Admin__Room *room = CLI_CALL_AS(Admin__Room, command, method, request);
 
-    while (room && room->next_page_token[0] && exit_code == CLI_EXIT_OK)
-        exit_code = room_read_more(command, &room);
+    if (room && room->next_page_token[0])
+        room = room_read_rest(command, room, &arena);
     if (room && !cli_command_print(command, room))
         room_print(room);
-    if (room && !room->options && command->given_count > 0) {
-        cli_output_error("upgrade the node, then use presencectl room update",
-                         "this node's version has ignored the options");
-        return CLI_EXIT_REFUSED;
-    }
-    return exit_code;
+    return command->exit_code;
 }
 
 static int cli_room_show(struct cli_command *command)
@@ -326,35 +326,30 @@ static int cli_room_affiliate(struct cli_command *command)
 static int room_note_unarchived(struct cli_command *command, char *name, json_t *rooms)
 {
     Admin__GetRoomRequest request = ADMIN__GET_ROOM_REQUEST__INIT;
-    int exit_code = CLI_EXIT_OK;
 
     request.room = name;
     request.page_size = 1;
-    CLEANUP(cli_command_release)
-    Admin__Room *room = CLI_CALL(command, RoomService_Get, &request, &exit_code);
+    Admin__Room *room = CLI_CALL(command, RoomService_Get, &request);
     if (room && room->options && !room->options->archived)
         (void)json_array_append_new(rooms, json_string(name));
-    return exit_code;
+    return command->exit_code;
 }
 
 /* Lists the persistent rooms whose archive is off. Returns an exit code. */
 static int room_find_unarchived(struct cli_command *command, json_t *rooms)
 {
     Admin__ListRoomsRequest request = ADMIN__LIST_ROOMS_REQUEST__INIT;
-    CLEANUP(arena_done) struct arena arena = {0};
     int exit_code = CLI_EXIT_OK;
 
     request.page_size = ROOM_PAGE_SIZE;
     do {
-        CLEANUP(cli_command_release)
-        Admin__ListRoomsResponse *page =
-            CLI_CALL(command, RoomService_List, &request, &exit_code);
+        Admin__ListRoomsResponse *page = CLI_CALL(command, RoomService_List, &request);
         if (!page)
-            break;
+            return command->exit_code;
         for (size_t i = 0; exit_code == CLI_EXIT_OK && i < page->n_rooms; i++)
             if (page->rooms[i]->is_persistent)
                 exit_code = room_note_unarchived(command, page->rooms[i]->room, rooms);
-        request.page_token = arena_text(&arena, span_text(page->next_page_token));
+        request.page_token = page->next_page_token;
     } while (exit_code == CLI_EXIT_OK && request.page_token[0]);
     return exit_code;
 }
@@ -364,16 +359,14 @@ static int room_enable_archive(struct cli_command *command, const char *name)
     Admin__UpdateRoomRequest request = ADMIN__UPDATE_ROOM_REQUEST__INIT;
     Admin__RoomOptions options = ADMIN__ROOM_OPTIONS__INIT;
     char *field = UNCONST("archived");
-    int exit_code = CLI_EXIT_OK;
 
     options.archived = true;
     request.room = UNCONST(name);
     request.options = &options;
     request.fields = &field;
     request.n_fields = 1;
-    CLEANUP(cli_command_release)
-    Admin__Room *room = CLI_CALL(command, RoomService_Update, &request, &exit_code);
-    return room ? CLI_EXIT_OK : exit_code;
+    Admin__Room *room = CLI_CALL(command, RoomService_Update, &request);
+    return room ? CLI_EXIT_OK : command->exit_code;
 }
 
 static int cli_room_enable_archives(struct cli_command *command)
@@ -416,16 +409,13 @@ static int cli_room_destroy(struct cli_command *command)
         return refused;
     Admin__DestroyRoomRequest request = ADMIN__DESTROY_ROOM_REQUEST__INIT;
     request.room = UNCONST(name);
-    int exit_code = CLI_EXIT_OK;
-    CLEANUP(cli_command_release)
-    Admin__DestroyRoomResponse *answer =
-        CLI_CALL(command, RoomService_Destroy, &request, &exit_code);
+    Admin__DestroyRoomResponse *answer = CLI_CALL(command, RoomService_Destroy, &request);
     if (!answer || cli_command_print(command, answer))
-        return exit_code;
+        return command->exit_code;
     (void)printf("room %s %s\n", name,
                  strcmp(command->verb->word, "destroy") == 0 ? "destroyed" : "removed");
     cli_grace_print(answer->grace_days, "room", name);
-    return exit_code;
+    return command->exit_code;
 }
 
 static const struct cli_flag room_list_flags[] = {

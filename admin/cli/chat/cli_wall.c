@@ -27,12 +27,10 @@ static int walls_run_list(struct cli_command *command)
     static const char *const headers[] = {"NAME",  "TEAM",      "OTHER SIDE",
                                           "SINCE", "FROM PEER", "NOTE"};
     const Admin__ListWallsRequest request = ADMIN__LIST_WALLS_REQUEST__INIT;
-    int exit_code = CLI_EXIT_OK;
 
-    CLEANUP(cli_command_release)
-    Admin__WallList *list = CLI_CALL(command, WallService_List, &request, &exit_code);
+    Admin__WallList *list = CLI_CALL(command, WallService_List, &request);
     if (!list || cli_command_print(command, list))
-        return exit_code;
+        return command->exit_code;
     struct cli_table *table = cli_output_table(headers, COUNT_OF(headers));
     for (size_t i = 0; i < list->n_walls; i++) {
         CLEANUP(strbuf_done) struct strbuf domains = {0}, renamed = {0};
@@ -49,7 +47,7 @@ static int walls_run_list(struct cli_command *command)
         cli_output_row(table, cells);
     }
     cli_output_print(table);
-    return exit_code;
+    return command->exit_code;
 }
 
 static void walls_print_rest(uint32_t count, size_t listed)
@@ -95,7 +93,6 @@ static int walls_run_add(struct cli_command *command)
     CLEANUP(arena_done) struct arena arena = {0};
     Admin__AddWallRequest request = ADMIN__ADD_WALL_REQUEST__INIT;
     const bool is_dry_run = cli_command_flag(command, "dry-run") != NULL;
-    int exit_code = CLI_EXIT_OK;
 
     request.name = UNCONST(command->args[0]);
     request.team = UNCONST(command->args[1]);
@@ -103,24 +100,21 @@ static int walls_run_add(struct cli_command *command)
         request.other_team = UNCONST(command->args[2]);
     walls_split_domains(cli_command_text(command, "domains"), &arena, &request);
     if (is_dry_run || command->format < CLI_JSON) {
-        CLEANUP(cli_command_release)
-        Admin__WallEffect *effect =
-            CLI_CALL(command, WallService_Preview, &request, &exit_code);
+        Admin__WallEffect *effect = CLI_CALL(command, WallService_Preview, &request);
         if (effect && !cli_command_print(command, effect))
             walls_print_effect(effect);
         if (!effect || is_dry_run)
-            return exit_code;
+            return command->exit_code;
     }
-    exit_code = cli_command_confirm(command, "add the wall", request.name);
+    const int exit_code = cli_command_confirm(command, "add the wall", request.name);
     if (exit_code != 0)
         return exit_code;
-    CLEANUP(cli_command_release)
-    Admin__Wall *wall = CLI_CALL(command, WallService_Add, &request, &exit_code);
+    Admin__Wall *wall = CLI_CALL(command, WallService_Add, &request);
     if (wall && wall->warning[0])
         cli_output_error(NULL, "warning: %s", wall->warning);
     if (wall && !cli_command_print(command, wall))
         cli_output_line("wall %s added", wall->name);
-    return exit_code;
+    return command->exit_code;
 }
 
 static int walls_run_remove(struct cli_command *command)
@@ -128,33 +122,28 @@ static int walls_run_remove(struct cli_command *command)
     Admin__RemoveWallRequest request = ADMIN__REMOVE_WALL_REQUEST__INIT;
 
     request.name = UNCONST(command->args[0]);
-    int exit_code = cli_command_confirm(
+    const int exit_code = cli_command_confirm(
         command, "let both sides read their rooms again, and remove the wall", request.name);
     if (exit_code != 0)
         return exit_code;
-    CLEANUP(cli_command_release)
-    Admin__RemoveWallResponse *answer =
-        CLI_CALL(command, WallService_Remove, &request, &exit_code);
+    Admin__RemoveWallResponse *answer = CLI_CALL(command, WallService_Remove, &request);
     if (answer && !cli_command_print(command, answer))
         cli_output_line("wall %s removed", request.name);
-    return exit_code;
+    return command->exit_code;
 }
 
 static int walls_run_test(struct cli_command *command)
 {
     Admin__TestContactRequest request = ADMIN__TEST_CONTACT_REQUEST__INIT;
-    int exit_code = CLI_EXIT_OK;
 
     request.from = UNCONST(command->args[0]);
     request.to = UNCONST(command->args[1]);
-    CLEANUP(cli_command_release)
-    Admin__TestContactResponse *answer =
-        CLI_CALL(command, WallService_Test, &request, &exit_code);
+    Admin__TestContactResponse *answer = CLI_CALL(command, WallService_Test, &request);
     if (!answer || cli_command_print(command, answer))
-        return exit_code;
+        return command->exit_code;
     if (!answer->is_allowed && answer->n_reasons == 0) {
         cli_output_line("%s", answer->notice);
-        return exit_code;
+        return command->exit_code;
     }
     cli_output_line("%s may%s reach %s", answer->from, answer->is_allowed ? "" : " not",
                     answer->to);
@@ -162,7 +151,7 @@ static int walls_run_test(struct cli_command *command)
         cli_output_line("  %s", answer->reasons[i]);
     if (answer->is_allowed && answer->notice[0])
         cli_output_line("  but %s", answer->notice);
-    return exit_code;
+    return command->exit_code;
 }
 
 static const struct cli_verb walls_verbs[] = {

@@ -11,10 +11,10 @@
 
 enum { CA_POLL_MS = 200, CA_WAIT_S = 60 };
 
-static Admin__AuthorityList *ca_fetch(struct cli_command *command, int *ret_exit)
+static Admin__AuthorityList *ca_fetch(struct cli_command *command)
 {
     const Admin__ListAuthoritiesRequest request = ADMIN__LIST_AUTHORITIES_REQUEST__INIT;
-    return CLI_CALL(command, AuthorityService_List, &request, ret_exit);
+    return CLI_CALL(command, AuthorityService_List, &request);
 }
 
 static const Admin__Authority *ca_find(const Admin__AuthorityList *list, const char *name)
@@ -35,11 +35,10 @@ static const char *ca_awaited(const Admin__Authority *ca, struct strbuf *out)
 static int ca_list(struct cli_command *command)
 {
     static const char *const headers[] = {"CA", "STATE", "WAITING FOR", "SHA-256"};
-    int exit_code = CLI_EXIT_OK;
-    CLEANUP(cli_command_release) Admin__AuthorityList *list = ca_fetch(command, &exit_code);
+    Admin__AuthorityList *list = ca_fetch(command);
 
     if (!list || cli_command_print(command, list))
-        return exit_code;
+        return command->exit_code;
     struct cli_table *table = cli_output_table(headers, COUNT_OF(headers));
     for (size_t i = 0; i < list->n_authorities; i++) {
         CLEANUP(strbuf_done) struct strbuf names = {0};
@@ -55,14 +54,12 @@ static int ca_replace_one(struct cli_command *command, const char *name, uint64_
 {
     Admin__ReplaceAuthorityRequest request = ADMIN__REPLACE_AUTHORITY_REQUEST__INIT;
     const uint64_t until_ms = monoclock_ms() + wait_s * 1000;
-    int exit_code = CLI_EXIT_OK;
 
     request.name = UNCONST(name);
-    CLEANUP(cli_command_release)
-    Admin__Authority *begun = CLI_CALL(command, AuthorityService_Replace, &request, &exit_code);
-    while (exit_code == CLI_EXIT_OK) {
+    (void)CLI_CALL(command, AuthorityService_Replace, &request);
+    while (command->exit_code == CLI_EXIT_OK) {
         CLEANUP(strbuf_done) struct strbuf names = {0};
-        CLEANUP(cli_command_release) Admin__AuthorityList *list = ca_fetch(command, &exit_code);
+        Admin__AuthorityList *list = ca_fetch(command);
         const Admin__Authority *ca = list ? ca_find(list, name) : NULL;
         if (!ca || strcmp(ca->state, "current") == 0 || strcmp(ca->state, "outdated") == 0)
             break;
@@ -76,7 +73,7 @@ static int ca_replace_one(struct cli_command *command, const char *name, uint64_
         }
         (void)poll(NULL, 0, CA_POLL_MS);
     }
-    return exit_code;
+    return command->exit_code;
 }
 
 /* The cluster's CA comes first: its holder could read the next peering key from the log. */
@@ -84,16 +81,15 @@ static int ca_replace(struct cli_command *command)
 {
     const char *name = command->arg_count > 0 ? command->args[0] : NULL;
     uint64_t wait_s = 0;
-    int exit_code = CLI_EXIT_OK;
 
     if (!cli_time_seconds(command, "wait", &wait_s))
         return CLI_EXIT_USAGE;
     wait_s = wait_s ? wait_s : CA_WAIT_S;
-    CLEANUP(cli_command_release) Admin__AuthorityList *before = ca_fetch(command, &exit_code);
+    Admin__AuthorityList *before = ca_fetch(command);
     if (!before)
-        return exit_code;
+        return command->exit_code;
     const bool has_second = !name && ca_find(before, "peering");
-    exit_code = ca_replace_one(command, name ? name : "cluster", wait_s);
+    int exit_code = ca_replace_one(command, name ? name : "cluster", wait_s);
     if (has_second && exit_code == CLI_EXIT_OK) {
         (void)fprintf(stderr, "the cluster CA is replaced\n");
         exit_code = ca_replace_one(command, "peering", wait_s);

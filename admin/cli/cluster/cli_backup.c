@@ -77,12 +77,10 @@ static int backup_report(const struct cli_command *command, const char *what,
 
 static int backup_count_users(struct cli_command *command, uint64_t *ret_count)
 {
-    int exit_code = CLI_EXIT_OK;
     Admin__CountUsersRequest request = ADMIN__COUNT_USERS_REQUEST__INIT;
-    CLEANUP(cli_command_release)
-    Admin__UserCounts *counts = CLI_CALL(command, UserService_Count, &request, &exit_code);
+    Admin__UserCounts *counts = CLI_CALL(command, UserService_Count, &request);
     *ret_count = counts ? counts->registered : 0;
-    return exit_code;
+    return command->exit_code;
 }
 
 /* Copies one file of the node's checkpoint into the backup. */
@@ -132,14 +130,14 @@ static int backup_write(struct cli_command *command, struct cli_backup_file *fil
     return exit_code == CLI_EXIT_OK ? cli_backup_file_finish(file) : exit_code;
 }
 
-/* The file is good even if this fails, as it does without a quorum and at an older node. */
+/* The file is good even if this fails, as it does without a quorum. */
 static void backup_record(struct cli_command *command, const Admin__Backup *backup)
 {
     Admin__RecordBackupRequest request = ADMIN__RECORD_BACKUP_REQUEST__INIT;
     CLEANUP(cli_client_reply_done) struct cli_reply reply;
     request.taken_us = backup->taken_us;
     (void)CLI_TRY(command->client, BackupService_Record, &request, &reply);
-    if (reply.status != RPC_STATUS_OK && reply.status != RPC_STATUS_UNIMPLEMENTED)
+    if (reply.status != RPC_STATUS_OK)
         cli_output_error(NULL, "warning: `check` will not count this backup: %s",
                          strbuf_span(&reply.message).ptr);
 }
@@ -163,10 +161,9 @@ static int backup_try(struct cli_command *command)
         return exit_code;
     Admin__OpenBackupRequest request = ADMIN__OPEN_BACKUP_REQUEST__INIT;
     request.accepts_other_node = true;
-    CLEANUP(cli_command_release)
-    Admin__Backup *opened = CLI_CALL(command, BackupService_Open, &request, &exit_code);
+    Admin__Backup *opened = CLI_CALL(command, BackupService_Open, &request);
     if (!opened)
-        return exit_code;
+        return command->exit_code;
     CLEANUP(arena_done) struct arena arena = {0};
     Admin__Backup backup = *opened;
     backup.users = users;

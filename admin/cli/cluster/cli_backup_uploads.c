@@ -26,7 +26,7 @@ int cli_backup_uploads_announce(struct cli_command *command, Admin__Backup *abou
     CLEANUP(cli_client_reply_done) struct cli_reply reply;
     const Admin__BackupUploadList *list =
         CLI_TRY(command->client, BackupService_ListUploads, &request, &reply);
-    if (reply.status == RPC_STATUS_UNIMPLEMENTED) {
+    if (reply.status == RPC_STATUS_UNIMPLEMENTED) { /* 0.6.0 */
         about->upload_gap = UNCONST("the node's release cannot send them");
         return CLI_EXIT_OK;
     }
@@ -46,11 +46,6 @@ struct uploads_saver {
     Admin__BackupUploadList *list; /* the latest */
     uint64_t count, unreadable_count;
 };
-
-static void uploads_saver_done(struct uploads_saver *s)
-{
-    cli_command_release(&s->list);
-}
 
 enum copy_outcome { COPY_SAVED, COPY_DELETED, COPY_UNREADABLE };
 
@@ -98,13 +93,13 @@ static int uploads_save_file(struct uploads_saver *s, const Admin__BackupUpload 
 
 static int uploads_save_part(struct uploads_saver *s, uint32_t part)
 {
-    CLEANUP(cli_command_release) Admin__BackupUploadList *former = s->list;
+    const Admin__BackupUploadList *former = s->list;
     Admin__ListBackupUploadsRequest request = ADMIN__LIST_BACKUP_UPLOADS_REQUEST__INIT;
-    int exit_code = CLI_EXIT_OK;
     request.part = part;
     request.silent_nodes = former ? former->silent_nodes : NULL;
     request.n_silent_nodes = former ? former->n_silent_nodes : 0;
-    s->list = CLI_CALL(s->command, BackupService_ListUploads, &request, &exit_code);
+    s->list = CLI_CALL(s->command, BackupService_ListUploads, &request);
+    int exit_code = s->command->exit_code;
     for (size_t i = 0; exit_code == CLI_EXIT_OK && i < s->list->n_uploads; i++)
         exit_code = uploads_save_file(s, s->list->uploads[i]);
     return exit_code;
@@ -124,7 +119,7 @@ static void uploads_describe_gap(const struct uploads_saver *s, struct strbuf *o
 int cli_backup_uploads_save(struct cli_command *command, struct cli_backup_file *file,
                             Admin__Backup *about, struct arena *arena)
 {
-    CLEANUP(uploads_saver_done) struct uploads_saver s = {.command = command, .file = file};
+    struct uploads_saver s = {.command = command, .file = file};
     CLEANUP(strbuf_done) struct strbuf gap = {0};
     Admin__BackupUploadPiece last = ADMIN__BACKUP_UPLOAD_PIECE__INIT;
     const bool is_terminal = isatty(STDERR_FILENO) == 1;
@@ -149,18 +144,16 @@ int cli_backup_uploads_send(struct span bytes, uint64_t offset, void *arg)
 {
     struct cli_backup_uploads_sender *sender = arg;
     Admin__UploadChunk chunk = ADMIN__UPLOAD_CHUNK__INIT;
-    int exit_code = CLI_EXIT_OK;
     chunk.id = UNCONST(sender->id);
     chunk.offset = offset;
     chunk.data = (ProtobufCBinaryData){.len = bytes.size, .data = UNCONST(bytes.ptr)};
-    CLEANUP(cli_command_release)
     Admin__UploadState *state =
         CLI_CALL_AS(Admin__UploadState, sender->command,
                     sender->only ? RPC_SIGNATURE(PartialRestoreService_SendUpload)
                                  : RPC_SIGNATURE(ScheduledBackupService_RestoreUpload),
-                    &chunk.base, &exit_code);
+                    &chunk.base);
     sender->is_stored = state && state->is_stored;
-    return exit_code;
+    return sender->command->exit_code;
 }
 
 int cli_backup_uploads_restore(struct cli_backup_uploads_sender sender,

@@ -7,10 +7,10 @@
 #include "base/util/utc_time.h"
 #include "presenced/admin/v1/time.rpc.h"
 
-static Admin__ClusterTime *clock_get(struct cli_command *command, int *ret_exit)
+static Admin__ClusterTime *clock_get(struct cli_command *command)
 {
     const Admin__GetTimeRequest request = ADMIN__GET_TIME_REQUEST__INIT;
-    return CLI_CALL(command, TimeService_Get, &request, ret_exit);
+    return CLI_CALL(command, TimeService_Get, &request);
 }
 
 static int clock_print(const struct cli_command *command, const Admin__ClusterTime *t)
@@ -35,9 +35,8 @@ static int clock_print(const struct cli_command *command, const Admin__ClusterTi
 
 static int clock_show(struct cli_command *command)
 {
-    int exit_code = CLI_EXIT_OK;
-    CLEANUP(cli_command_release) Admin__ClusterTime *t = clock_get(command, &exit_code);
-    return t ? clock_print(command, t) : exit_code;
+    Admin__ClusterTime *t = clock_get(command);
+    return t ? clock_print(command, t) : command->exit_code;
 }
 
 static int clock_confirm(struct cli_command *command)
@@ -45,23 +44,24 @@ static int clock_confirm(struct cli_command *command)
     const Admin__ConfirmTimeRequest request = ADMIN__CONFIRM_TIME_REQUEST__INIT;
     CLEANUP(strbuf_done) struct strbuf what = {0};
     char text[UTC_TIME_SIZE];
-    int exit_code = CLI_EXIT_OK;
-    CLEANUP(cli_command_release) Admin__ClusterTime *before = clock_get(command, &exit_code);
+    Admin__ClusterTime *before = clock_get(command);
 
     if (!before)
-        return exit_code;
+        return command->exit_code;
     strbuf_printf(&what, "dating and deleting messages by the time %s UTC of node",
                   utc_time_format(before->clock_us, UTC_TIME_SQL, text));
-    exit_code = cli_command_confirm(command, what.data, before->node_name);
-    for (bool is_first = true; exit_code == CLI_EXIT_OK; is_first = false) {
-        CLEANUP(cli_command_release)
-        Admin__ClusterTime *t = CLI_CALL(command, TimeService_Confirm, &request, &exit_code);
-        if (t && !t->has_wrong_dates)
+    const int exit_code = cli_command_confirm(command, what.data, before->node_name);
+    if (exit_code != CLI_EXIT_OK)
+        return exit_code;
+    for (bool is_first = true;; is_first = false) {
+        Admin__ClusterTime *t = CLI_CALL(command, TimeService_Confirm, &request);
+        if (!t)
+            return command->exit_code;
+        if (!t->has_wrong_dates)
             return clock_print(command, t);
-        if (t && is_first)
+        if (is_first)
             (void)fprintf(stderr, "correcting dates; if interrupted, repeat the command\n");
     }
-    return exit_code;
 }
 
 static const struct cli_verb clock_verbs[] = {

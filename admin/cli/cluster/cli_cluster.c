@@ -4,7 +4,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/util/cleanup.h"
 #include "presenced/admin/v1/admin.rpc.h"
 
 int cli_cluster_init(struct cli_command *command)
@@ -16,12 +15,9 @@ int cli_cluster_init(struct cli_command *command)
     }
     Admin__ClusterInitRequest request = ADMIN__CLUSTER_INIT_REQUEST__INIT;
     request.domain = UNCONST(command->domain);
-    int exit_code = CLI_EXIT_OK;
-    CLEANUP(cli_command_release)
-    Admin__ClusterInitResponse *answer =
-        CLI_CALL(command, ClusterService_Initialize, &request, &exit_code);
+    Admin__ClusterInitResponse *answer = CLI_CALL(command, ClusterService_Initialize, &request);
     if (!answer || cli_command_print(command, answer))
-        return exit_code;
+        return command->exit_code;
     (void)printf("cluster %s initialised on %s\n", answer->domain, answer->node_name);
     return CLI_EXIT_OK;
 }
@@ -113,10 +109,10 @@ void cli_cluster_print_notes(const Admin__ClusterStatus *status)
     }
 }
 
-Admin__ClusterStatus *cli_cluster_ask(struct cli_command *command, int *ret_exit)
+Admin__ClusterStatus *cli_cluster_ask(struct cli_command *command)
 {
     const Admin__GetClusterStatusRequest request = ADMIN__GET_CLUSTER_STATUS_REQUEST__INIT;
-    return CLI_CALL(command, ClusterService_GetStatus, &request, ret_exit);
+    return CLI_CALL(command, ClusterService_GetStatus, &request);
 }
 
 static void status_print_table(const Admin__ClusterStatus *status, bool is_wide)
@@ -136,11 +132,9 @@ static void status_print_table(const Admin__ClusterStatus *status, bool is_wide)
 
 static int cli_cluster_status(struct cli_command *command)
 {
-    int exit_code = CLI_EXIT_OK;
-    CLEANUP(cli_command_release)
-    Admin__ClusterStatus *status = cli_cluster_ask(command, &exit_code);
+    Admin__ClusterStatus *status = cli_cluster_ask(command);
     if (!status)
-        return exit_code;
+        return command->exit_code;
     const bool is_text = !cli_command_print(command, status);
     if (is_text) {
         status_print_table(status, command->format == CLI_WIDE);

@@ -7,9 +7,8 @@
 
 extern const struct cli_verb_table cli_cluster_verbs;
 
-/* Fetches the status; free it with cli_command_release(). On failure prints the error and
- * returns NULL. */
-Admin__ClusterStatus *cli_cluster_ask(struct cli_command *command, int *ret_exit);
+/* Fetches the status, as cli_command_call() does. */
+Admin__ClusterStatus *cli_cluster_ask(struct cli_command *command);
 
 /* Prints the limitations of the cluster's current topology. */
 void cli_cluster_print_notes(const Admin__ClusterStatus *status);

@@ -63,12 +63,9 @@ static void drain_name_sessions(struct cli_command *command, const char *name)
     CLEANUP(strbuf_done) struct strbuf token = {0};
     size_t count = 0;
     do {
-        int exit_code = CLI_EXIT_OK;
         Admin__ListSessionsRequest request = ADMIN__LIST_SESSIONS_REQUEST__INIT;
         request.page_token = UNCONST(strbuf_span(&token).ptr);
-        CLEANUP(cli_command_release)
-        Admin__ListSessionsResponse *page =
-            CLI_CALL(command, SessionService_List, &request, &exit_code);
+        Admin__ListSessionsResponse *page = CLI_CALL(command, SessionService_List, &request);
         if (!page)
             return;
         for (size_t i = 0; i < page->n_sessions; i++) {
@@ -115,11 +112,9 @@ static int drain_wait(struct cli_command *command)
     const char *name = command->args[0];
     const uint64_t resume_ms = command->has_timeout ? command->where.timeout_ms : RESUME_MS;
     for (;;) {
-        int exit_code = CLI_EXIT_OK;
-        CLEANUP(cli_command_release)
-        Admin__ClusterStatus *status = cli_cluster_ask(command, &exit_code);
+        Admin__ClusterStatus *status = cli_cluster_ask(command);
         if (!status)
-            return exit_code;
+            return command->exit_code;
         const Admin__NodeStatus *node = drain_node(status, name);
         const bool is_away = node && node->is_away;
         if (is_away)

@@ -111,11 +111,9 @@ static int group_send(struct cli_command *command, const struct rpc_signature *m
         exit_code = group_read_fallback(command->fallback, &request.fallback_seconds);
     if (exit_code != 0)
         return exit_code;
-    CLEANUP(cli_command_release)
-    Admin__Group *answer =
-        CLI_CALL_AS(Admin__Group, command, method, &request.base, &exit_code);
+    Admin__Group *answer = CLI_CALL_AS(Admin__Group, command, method, &request.base);
     if (!answer || cli_command_print(command, answer))
-        return exit_code;
+        return command->exit_code;
     (void)printf(
         "group %s: %s%s%s\n", answer->name, answer->n_nodes ? answer->nodes[0]->name : "",
         answer->n_nodes > 1 ? " and " : "", answer->n_nodes > 1 ? answer->nodes[1]->name : "");
@@ -140,13 +138,10 @@ static int cli_group_set(struct cli_command *command)
 static int cli_group_list(struct cli_command *command)
 {
     const Admin__ListGroupsRequest request = ADMIN__LIST_GROUPS_REQUEST__INIT;
-    int exit_code = CLI_EXIT_OK;
-    CLEANUP(cli_command_release)
-    Admin__ListGroupsResponse *answer =
-        CLI_CALL(command, GroupService_List, &request, &exit_code);
+    Admin__ListGroupsResponse *answer = CLI_CALL(command, GroupService_List, &request);
     if (answer && !cli_command_print(command, answer))
         group_print((const Admin__Group *const *)answer->groups, answer->n_groups);
-    return exit_code;
+    return command->exit_code;
 }
 
 static int cli_group_remove(struct cli_command *command)
@@ -157,13 +152,10 @@ static int cli_group_remove(struct cli_command *command)
         return refused;
     Admin__RemoveGroupRequest request = ADMIN__REMOVE_GROUP_REQUEST__INIT;
     request.name = UNCONST(name);
-    int exit_code = CLI_EXIT_OK;
-    CLEANUP(cli_command_release)
-    Admin__RemoveGroupResponse *answer =
-        CLI_CALL(command, GroupService_Remove, &request, &exit_code);
+    Admin__RemoveGroupResponse *answer = CLI_CALL(command, GroupService_Remove, &request);
     if (answer && !cli_command_print(command, answer))
         (void)printf("group %s removed; its nodes remain in the cluster\n", name);
-    return exit_code;
+    return command->exit_code;
 }
 
 /* ---- node failover, fallback, recover, drain; node events ------------------------------- */
@@ -174,13 +166,10 @@ int cli_node_order(struct cli_command *command, Admin__OrderNodeRequest__Order o
     Admin__OrderNodeRequest request = ADMIN__ORDER_NODE_REQUEST__INIT;
     request.name = UNCONST(command->args[0]);
     request.order = order;
-    int exit_code = CLI_EXIT_OK;
-    CLEANUP(cli_command_release)
-    Admin__OrderNodeResponse *answer =
-        CLI_CALL(command, NodeService_Order, &request, &exit_code);
+    Admin__OrderNodeResponse *answer = CLI_CALL(command, NodeService_Order, &request);
     if (answer && says && !cli_command_print(command, answer))
         (void)printf("%s: %s\n", command->args[0], says);
-    return exit_code;
+    return command->exit_code;
 }
 
 static int cli_node_failover(struct cli_command *command)
@@ -201,12 +190,9 @@ static int cli_node_events(struct cli_command *command)
     Admin__ListNodeEventsRequest request = ADMIN__LIST_NODE_EVENTS_REQUEST__INIT;
     if (command->arg_count > 0)
         request.name = UNCONST(command->args[0]);
-    int exit_code = CLI_EXIT_OK;
-    CLEANUP(cli_command_release)
-    Admin__ListNodeEventsResponse *answer =
-        CLI_CALL(command, NodeService_ListEvents, &request, &exit_code);
+    Admin__ListNodeEventsResponse *answer = CLI_CALL(command, NodeService_ListEvents, &request);
     if (!answer || cli_command_print(command, answer))
-        return exit_code;
+        return command->exit_code;
     struct cli_table *table = cli_output_table(headers, 6);
     for (size_t i = 0; i < answer->n_events; i++) {
         const Admin__NodeEvent *event = answer->events[i];

@@ -47,11 +47,9 @@ static int cli_node_token(struct cli_command *command)
     }
     Admin__CreateNodeTokenRequest request = ADMIN__CREATE_NODE_TOKEN_REQUEST__INIT;
     request.valid_seconds = options.valid_ms / 1000;
-    int exit_code = CLI_EXIT_OK;
-    CLEANUP(cli_command_release)
-    Admin__NodeToken *answer = CLI_CALL(command, NodeService_CreateToken, &request, &exit_code);
+    Admin__NodeToken *answer = CLI_CALL(command, NodeService_CreateToken, &request);
     if (!answer || cli_command_print(command, answer))
-        return exit_code;
+        return command->exit_code;
     /* Only the token on standard output, for scripts. */
     char until[CLI_OUTPUT_CELL];
     (void)printf("%s\n", answer->token);
@@ -179,11 +177,9 @@ int cli_node_wait_until_joined(struct cli_command *command)
     struct join_progress progress = {.is_terminal = isatty(STDERR_FILENO) == 1,
                                      .moved_ms = monoclock_ms()};
     for (;;) {
-        int exit_code = CLI_EXIT_OK;
-        CLEANUP(cli_command_release)
-        Admin__ClusterStatus *status = cli_cluster_ask(command, &exit_code);
+        Admin__ClusterStatus *status = cli_cluster_ask(command);
         if (!status)
-            return exit_code;
+            return command->exit_code;
         const Admin__NodeStatus *self = join_self(status);
         if (self && join_is_ready(status, self)) {
             if (progress.is_terminal)
@@ -226,7 +222,7 @@ int cli_node_join(struct cli_command *command)
                          "the token is missing");
         return CLI_EXIT_USAGE;
     }
-    int exit_code = join_find(command->args[0], &place);
+    const int exit_code = join_find(command->args[0], &place);
     if (exit_code != 0)
         return exit_code;
     Admin__JoinNodeRequest request = ADMIN__JOIN_NODE_REQUEST__INIT;
@@ -234,11 +230,10 @@ int cli_node_join(struct cli_command *command)
     request.n_addresses = place.count;
     request.port = place.port;
     request.token = UNCONST(token);
-    CLEANUP(cli_command_release)
-    Admin__JoinNodeResponse *answer = CLI_CALL(command, NodeService_Join, &request, &exit_code);
+    Admin__JoinNodeResponse *answer = CLI_CALL(command, NodeService_Join, &request);
     explicit_bzero(buffer, sizeof(buffer));
     if (!answer)
-        return exit_code;
+        return command->exit_code;
     if (command->format == CLI_TABLE || command->format == CLI_WIDE)
         (void)fprintf(stderr, "%s was admitted to the cluster %s\n", answer->node_name,
                       answer->domain);
@@ -250,12 +245,9 @@ int cli_node_join(struct cli_command *command)
 static int cli_node_list(struct cli_command *command)
 {
     const Admin__ListNodesRequest request = ADMIN__LIST_NODES_REQUEST__INIT;
-    int exit_code = CLI_EXIT_OK;
-    CLEANUP(cli_command_release)
-    Admin__ListNodesResponse *answer =
-        CLI_CALL(command, NodeService_List, &request, &exit_code);
+    Admin__ListNodesResponse *answer = CLI_CALL(command, NodeService_List, &request);
     if (!answer || cli_command_print(command, answer))
-        return exit_code;
+        return command->exit_code;
     bool has_sites = false;
     for (size_t i = 0; i < answer->n_nodes; i++)
         has_sites = has_sites || answer->nodes[i]->site[0];
@@ -348,21 +340,19 @@ static int cli_node_remove(struct cli_command *command)
 static int cli_node_take_over(struct cli_command *command)
 {
     const char *name = command->args[0];
-    int exit_code =
+    const int exit_code =
         cli_command_confirm(command, "continuing without the data of the node", name);
     if (exit_code != CLI_EXIT_OK)
         return exit_code;
     Admin__TakeOverNodeRequest request = ADMIN__TAKE_OVER_NODE_REQUEST__INIT;
     request.name = UNCONST(name);
     request.is_off = true;
-    CLEANUP(cli_command_release)
-    Admin__TakeOverNodeResponse *answer =
-        CLI_CALL(command, NodeService_TakeOver, &request, &exit_code);
+    Admin__TakeOverNodeResponse *answer = CLI_CALL(command, NodeService_TakeOver, &request);
     if (answer && !cli_command_print(command, answer))
         (void)printf("%s has full service; new data has one copy until %s runs, and has "
                      "joined again by itself\n",
                      answer->node_name, name);
-    return exit_code;
+    return command->exit_code;
 }
 
 /* ---- The verbs --------------------------------------------------------------------------- */

@@ -49,7 +49,6 @@ static void partial_run_done(struct partial_run *r)
 {
     cli_target_close(&r->target);
     cli_backup_file_close(r->file);
-    cli_command_release(&r->state);
     hashmap_done(&r->files);
     strbuf_done(&r->any_file);
 }
@@ -76,15 +75,12 @@ static int partial_call(struct partial_run *r, const struct rpc_signature *metho
                         struct span data)
 {
     Admin__PartialRestoreRequest request = ADMIN__PARTIAL_RESTORE_REQUEST__INIT;
-    int exit_code = CLI_EXIT_OK;
 
     request.id = r->state->id;
     request.data = (ProtobufCBinaryData){data.size, UNCONST(data.ptr)};
-    cli_command_release(&r->state);
-    r->state =
-        CLI_CALL_AS(Admin__PartialRestore, r->command, method, &request.base, &exit_code);
+    r->state = CLI_CALL_AS(Admin__PartialRestore, r->command, method, &request.base);
     if (!r->state)
-        return exit_code;
+        return r->command->exit_code;
     for (size_t i = 0; i < r->state->n_file_ids; i++)
         (void)hashmap_set(&r->files, span_text(r->state->file_ids[i]), r);
     if (r->state->n_file_ids > 0 && r->any_file.size == 0)
@@ -105,11 +101,12 @@ static int partial_call_begin(struct partial_run *r, Admin__BeginPartialRestoreR
     r->size = request->backup->size;
     for (int tries = 1;; tries++) {
         CLEANUP(cli_client_reply_done) struct cli_reply reply = {0};
-        r->state =
-            UNCONST(CLI_TRY(r->command->client, PartialRestoreService_Begin, request, &reply));
-        reply.answer = NULL;
-        if (reply.status != RPC_STATUS_ABORTED || tries == PARTIAL_BEGIN_TRIES)
-            return r->state ? CLI_EXIT_OK : cli_command_fail(r->command, &reply);
+        (void)CLI_TRY(r->command->client, PartialRestoreService_Begin, request, &reply);
+        if (reply.status != RPC_STATUS_ABORTED || tries == PARTIAL_BEGIN_TRIES) {
+            r->state = cli_command_take(r->command, RPC_SIGNATURE(PartialRestoreService_Begin),
+                                        &reply);
+            return r->command->exit_code;
+        }
         (void)nanosleep(&(struct timespec){.tv_nsec = PARTIAL_BEGIN_DELAY_NS}, NULL);
     }
 }

@@ -16,7 +16,6 @@ enum { RESTORE_PIECE = 512 << 10 }; /* bytes; a request is limited to 1 MiB */
 static int restore_send(struct cli_command *command, struct span bytes, uint64_t from,
                         Admin__RestoreState **state)
 {
-    int exit_code = CLI_EXIT_OK;
     while (*state && !(*state)->is_over && (*state)->received < from + bytes.size) {
         if ((*state)->received < from) {
             cli_output_error("start the restore again",
@@ -28,11 +27,9 @@ static int restore_send(struct cli_command *command, struct span bytes, uint64_t
         Admin__RestorePiece piece = ADMIN__RESTORE_PIECE__INIT;
         piece.cluster_id = (*state)->cluster_id;
         piece.data = (ProtobufCBinaryData){.len = next.size, .data = UNCONST(next.ptr)};
-        Admin__RestoreState *former = *state;
-        *state = CLI_CALL(command, BackupService_ContinueRestore, &piece, &exit_code);
-        cli_command_release(&former);
+        *state = CLI_CALL(command, BackupService_ContinueRestore, &piece);
     }
-    return exit_code;
+    return command->exit_code;
 }
 
 /* The cluster starts with the last bytes of the database, so the uploads go before them. */
@@ -54,11 +51,9 @@ static int restore_files(struct cli_command *command, struct cli_backup_file *fi
     const Admin__Backup *backup = cli_backup_file_about(file);
     struct cli_backup_progress progress = {.what = "restore", .size = backup->size};
     struct span bytes = SPAN("");
-    int exit_code = CLI_EXIT_OK;
-    CLEANUP(cli_command_release)
-    Admin__RestoreState *state =
-        CLI_CALL_AS(Admin__RestoreState, command, cli_restored_begin_method(command),
-                    &backup->base, &exit_code);
+    Admin__RestoreState *state = CLI_CALL_AS(Admin__RestoreState, command,
+                                             cli_restored_begin_method(command), &backup->base);
+    int exit_code = command->exit_code;
     while (exit_code == CLI_EXIT_OK && !state->is_over) {
         const uint64_t from = progress.done;
         exit_code = cli_backup_file_next(file, &bytes);
@@ -98,14 +93,14 @@ static int restore_target(struct cli_command *command)
     if (exit_code != CLI_EXIT_OK)
         return exit_code;
     const Admin__Backup *backup = cli_target_about(target);
-    CLEANUP(cli_command_release)
-    Admin__RestoreState *state =
-        CLI_CALL_AS(Admin__RestoreState, command, cli_restored_begin_method(command),
-                    &backup->base, &exit_code);
+    Admin__RestoreState *state = CLI_CALL_AS(Admin__RestoreState, command,
+                                             cli_restored_begin_method(command), &backup->base);
+    if (!state)
+        return command->exit_code;
     struct restore_stream stream = {.command = command,
                                     .state = &state,
                                     .progress = {.what = "restore", .size = backup->size}};
-    if (exit_code == CLI_EXIT_OK && !state->is_over)
+    if (!state->is_over)
         exit_code = cli_target_send_uploads(target, NULL);
     while (exit_code == CLI_EXIT_OK && !state->is_over)
         exit_code = cli_target_read(target, state->received, restore_forward, &stream);

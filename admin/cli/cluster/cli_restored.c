@@ -7,7 +7,6 @@
 #include "admin/cli/cluster/cli_backup.h"
 #include "admin/cli/cluster/cli_target.h"
 #include "base/sys/monoclock.h"
-#include "base/util/cleanup.h"
 #include "presenced/admin/v1/backup.rpc.h"
 #include "presenced/admin/v1/restore.rpc.h"
 #include "proto/rpc/rpc_json.h"
@@ -29,29 +28,26 @@ const struct rpc_signature *cli_restored_begin_method(const struct cli_command *
                                                  : RPC_SIGNATURE(BackupService_BeginRestore);
 }
 
-static Admin__RestoreReport *restored_get(struct cli_command *command, bool with_credentials,
-                                          int *ret_exit)
+static Admin__RestoreReport *restored_get(struct cli_command *command, bool with_credentials)
 {
     Admin__GetRestoreRequest request = ADMIN__GET_RESTORE_REQUEST__INIT;
 
     request.with_credentials = with_credentials;
-    return CLI_CALL(command, RestoreService_GetReport, &request, ret_exit);
+    return CLI_CALL(command, RestoreService_GetReport, &request);
 }
 
 /* The report once the state is no longer "checking", or after RESTORED_WAIT_MS. */
-static Admin__RestoreReport *restored_await(struct cli_command *command, bool with_credentials,
-                                            int *ret_exit)
+static Admin__RestoreReport *restored_await(struct cli_command *command, bool with_credentials)
 {
     for (const uint64_t end_ms = monoclock_ms() + RESTORED_WAIT_MS; monoclock_ms() < end_ms;) {
-        CLEANUP(cli_command_release)
-        Admin__RestoreReport *report = restored_get(command, false, ret_exit);
+        Admin__RestoreReport *report = restored_get(command, false);
         if (!report)
             return NULL;
         if (strcmp(report->state, "checking") != 0)
             break;
         (void)poll(NULL, 0, RESTORED_POLL_MS);
     }
-    return restored_get(command, with_credentials, ret_exit);
+    return restored_get(command, with_credentials);
 }
 
 static void restored_print_credentials(const Admin__RestoreReport *report)
@@ -97,11 +93,9 @@ static void restored_print(const Admin__RestoreReport *report)
 
 int cli_restored_report(struct cli_command *command, const Admin__Backup *backup)
 {
-    int exit_code = CLI_EXIT_OK;
-    CLEANUP(cli_command_release)
-    Admin__RestoreReport *report = restored_await(command, true, &exit_code);
+    Admin__RestoreReport *report = restored_await(command, true);
 
-    /* The restore is complete even if the report fails, as it does with an older node. */
+    /* The restore is complete even if the report fails. */
     if (report && (command->format == CLI_JSON || command->format == CLI_YAML)) {
         Admin__Backup brief = *backup;
         brief.n_file_sizes = brief.manifest.len = 0;
@@ -118,28 +112,22 @@ int cli_restored_report(struct cli_command *command, const Admin__Backup *backup
 
 static int restored_status(struct cli_command *command)
 {
-    int exit_code = CLI_EXIT_OK;
-    CLEANUP(cli_command_release)
-    Admin__RestoreReport *report = restored_get(command, true, &exit_code);
+    Admin__RestoreReport *report = restored_get(command, true);
 
     if (report && !cli_command_print(command, report))
         restored_print(report);
-    return exit_code;
+    return command->exit_code;
 }
 
 static int restored_take_over(struct cli_command *command)
 {
-    int exit_code = CLI_EXIT_OK;
     Admin__TakeOverRequest request = ADMIN__TAKE_OVER_REQUEST__INIT;
 
     request.is_forced = cli_command_flag(command, "force") != NULL;
-    CLEANUP(cli_command_release)
-    Admin__RestoreReport *begun =
-        CLI_CALL(command, RestoreService_TakeOver, &request, &exit_code);
-    CLEANUP(cli_command_release)
-    Admin__RestoreReport *report = begun ? restored_await(command, false, &exit_code) : NULL;
+    Admin__RestoreReport *begun = CLI_CALL(command, RestoreService_TakeOver, &request);
+    Admin__RestoreReport *report = begun ? restored_await(command, false) : NULL;
     if (!report)
-        return exit_code;
+        return command->exit_code;
     if (strcmp(report->state, "final") != 0) {
         cli_output_error("stop all nodes of the original and repeat the command; if they are "
                          "stopped, add --force",

@@ -44,29 +44,27 @@ static void schedule_print_list(const struct cli_command *command,
 static int schedule_list(struct cli_command *command)
 {
     Admin__BackupStatusRequest request = ADMIN__BACKUP_STATUS_REQUEST__INIT;
-    int exit_code = CLI_EXIT_OK;
     if (command->arg_count > 0) {
         CLEANUP(arena_done) struct arena arena = {0};
         Admin__BackupSummaryList found = ADMIN__BACKUP_SUMMARY_LIST__INIT;
-        exit_code = cli_target_list(command, &arena, &found);
+        const int exit_code = cli_target_list(command, &arena, &found);
         if (exit_code == CLI_EXIT_OK)
             schedule_print_list(command, &found);
         return exit_code;
     }
-    CLEANUP(cli_command_release)
     Admin__BackupSummaryList *list =
-        CLI_CALL(command, ScheduledBackupService_ListBackups, &request, &exit_code);
+        CLI_CALL(command, ScheduledBackupService_ListBackups, &request);
     if (list)
         schedule_print_list(command, list);
-    return exit_code;
+    return command->exit_code;
 }
 
 /* ---- backup status ----------------------------------------------------------------------- */
 
-static Admin__BackupStatus *schedule_get_status(struct cli_command *command, int *ret_exit)
+static Admin__BackupStatus *schedule_get_status(struct cli_command *command)
 {
     Admin__BackupStatusRequest request = ADMIN__BACKUP_STATUS_REQUEST__INIT;
-    return CLI_CALL(command, ScheduledBackupService_GetStatus, &request, ret_exit);
+    return CLI_CALL(command, ScheduledBackupService_GetStatus, &request);
 }
 
 static void schedule_describe(const Admin__BackupRun *run, struct strbuf *text)
@@ -109,11 +107,9 @@ static int schedule_status(struct cli_command *command)
     static const char *const headers[] = {"SCHEDULE", "NEWEST BACKUP", "NEXT", "STATE",
                                           "LOCATION"};
     char buffers[2][CLI_OUTPUT_CELL];
-    int exit_code = CLI_EXIT_OK;
-    CLEANUP(cli_command_release)
-    Admin__BackupStatus *status = schedule_get_status(command, &exit_code);
+    Admin__BackupStatus *status = schedule_get_status(command);
     if (!status || cli_command_print(command, status))
-        return exit_code;
+        return command->exit_code;
     struct cli_table *table = cli_output_table(headers, COUNT_OF(headers));
     for (size_t i = 0; i < status->n_schedules; i++) {
         const Admin__BackupScheduleStatus *s = status->schedules[i];
@@ -177,9 +173,7 @@ static void schedule_show_progress(const Admin__BackupRun *run)
 /* Returns an exit code, or -1 while the run has not ended. */
 static int schedule_poll(struct cli_command *command, const Admin__BackupRun *run)
 {
-    int exit_code = CLI_EXIT_OK;
-    CLEANUP(cli_command_release)
-    Admin__BackupStatus *status = schedule_get_status(command, &exit_code);
+    Admin__BackupStatus *status = schedule_get_status(command);
     for (size_t i = 0; status && i < status->n_schedules; i++) {
         const Admin__BackupScheduleStatus *s = status->schedules[i];
         const Admin__BackupRun *last =
@@ -195,7 +189,7 @@ static int schedule_poll(struct cli_command *command, const Admin__BackupRun *ru
     }
     if (status)
         cli_output_error(NULL, "the schedule was removed, or its target was changed");
-    return status ? CLI_EXIT_REFUSED : exit_code;
+    return status ? CLI_EXIT_REFUSED : command->exit_code;
 }
 
 static int schedule_run(struct cli_command *command)
@@ -207,11 +201,10 @@ static int schedule_run(struct cli_command *command)
         request.schedule = UNCONST(command->args[0]);
     if (backup)
         request.backup = UNCONST(backup);
-    CLEANUP(cli_command_release)
     Admin__BackupRun *run =
-        CLI_CALL_AS(Admin__BackupRun, command, command->verb->data, &request.base, &exit_code);
+        CLI_CALL_AS(Admin__BackupRun, command, command->verb->data, &request.base);
     if (!run)
-        return exit_code;
+        return command->exit_code;
     if (cli_command_flag(command, "no-wait")) {
         if (!cli_command_print(command, run))
             cli_output_line("requested; `presencectl backup status` shows the progress");

@@ -217,14 +217,12 @@ static int setup_check_password(const struct setup *s)
 {
     Admin__GetSettingRequest request = ADMIN__GET_SETTING_REQUEST__INIT;
     struct saslprep_text prepared;
-    int exit_code = CLI_EXIT_OK;
     size_t length = 0;
 
     request.name = UNCONST("password.admin_length_min");
-    CLEANUP(cli_command_release)
-    Admin__Setting *least = CLI_CALL(s->command, SettingService_Get, &request, &exit_code);
+    Admin__Setting *least = CLI_CALL(s->command, SettingService_Get, &request);
     if (!least || saslprep_apply(span_text(s->secret), &prepared) < 0)
-        return exit_code; /* the cluster names the password's fault */
+        return s->command->exit_code; /* the cluster names the password's fault */
     for (size_t i = 0; i < prepared.size; i++)
         length += ((unsigned char)prepared.bytes[i] & 0xc0U) != 0x80U;
     explicit_bzero(&prepared, sizeof(prepared));
@@ -274,11 +272,9 @@ static void setup_add_url(const struct setup *s, const char *rest, struct strbuf
 static bool setup_is_set(const struct setup *s, const char *name)
 {
     Admin__GetSettingRequest request = ADMIN__GET_SETTING_REQUEST__INIT;
-    int exit_code = CLI_EXIT_OK;
 
     request.name = UNCONST(name);
-    CLEANUP(cli_command_release)
-    Admin__Setting *setting = CLI_CALL(s->command, SettingService_Get, &request, &exit_code);
+    Admin__Setting *setting = CLI_CALL(s->command, SettingService_Get, &request);
     return setting && setting->is_set && setting->value[0];
 }
 
@@ -316,13 +312,11 @@ static int setup_find_users(const struct setup *s, bool *ret_has_users)
     CLEANUP(cli_client_reply_done) struct cli_reply reply = {0};
     const Admin__ListUsersRequest all = ADMIN__LIST_USERS_REQUEST__INIT;
     Admin__GetUserRequest own = ADMIN__GET_USER_REQUEST__INIT;
-    int exit_code = CLI_EXIT_OK;
-    CLEANUP(cli_command_release)
-    Admin__ListUsersResponse *page = CLI_CALL(s->command, UserService_List, &all, &exit_code);
+    Admin__ListUsersResponse *page = CLI_CALL(s->command, UserService_List, &all);
 
     *ret_has_users = page && page->n_users > 0;
     if (!page || page->n_users != 1)
-        return exit_code;
+        return s->command->exit_code;
     own.user = UNCONST(s->admin);
     const Admin__User *user = CLI_TRY(s->command->client, UserService_Get, &own, &reply);
     *ret_has_users = reply.status != RPC_STATUS_OK || user->role[0];
@@ -349,11 +343,10 @@ static int setup_enter_cluster(struct setup *s)
 {
     struct cli_command *command = s->command;
     int exit_code = CLI_EXIT_OK;
-    CLEANUP(cli_command_release)
-    Admin__ClusterStatus *status = cli_cluster_ask(command, &exit_code);
+    Admin__ClusterStatus *status = cli_cluster_ask(command);
 
     if (!status)
-        return exit_code;
+        return command->exit_code;
     if (status->is_initialised &&
         (s->join ? status->n_nodes < 2 : strcmp(status->domain, s->domain.bytes) != 0)) {
         cli_output_error("to discard it, stop the node and empty its data_dir",
@@ -387,12 +380,10 @@ static int setup_enter_cluster(struct setup *s)
 
 static int setup_await_restore(const struct setup *s)
 {
-    int exit_code = CLI_EXIT_OK;
-    CLEANUP(cli_command_release)
-    Admin__ClusterStatus *status = cli_cluster_ask(s->command, &exit_code);
+    Admin__ClusterStatus *status = cli_cluster_ask(s->command);
 
     if (!status)
-        return exit_code;
+        return s->command->exit_code;
     if (status->is_initialised) {
         cli_output_error("to discard it, stop the node and empty its data_dir",
                          "%s already has a cluster, for %s", s->name, status->domain);

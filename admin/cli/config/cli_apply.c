@@ -144,13 +144,10 @@ static bool cli_apply_step(struct cli_apply *a, struct cli_apply_step *step)
 static int cli_apply_sync_silently(struct cli_command *command,
                                    const Admin__LdapSyncRequest *request)
 {
-    int exit_code = CLI_EXIT_OK;
-    CLEANUP(cli_command_release)
-    Admin__Job *queued = CLI_CALL(command, LdapService_Sync, request, &exit_code);
-    CLEANUP(cli_command_release)
-    Admin__Job *job = queued ? cli_job_await(command, queued->name, &exit_code) : NULL;
+    Admin__Job *queued = CLI_CALL(command, LdapService_Sync, request);
+    Admin__Job *job = queued ? cli_job_await(command, queued->name) : NULL;
     if (!job || (strcmp(job->state, "succeeded") == 0 && job->failed == 0))
-        return exit_code;
+        return command->exit_code;
     cli_output_error("presencectl job show", "the sync %s has errors", job->name);
     return CLI_EXIT_REFUSED;
 }
@@ -237,7 +234,8 @@ static int cli_apply_cluster(struct cli_apply *a, const struct cli_command *give
 {
     CLEANUP(strbuf_done) struct strbuf why = {0}, hint = {0};
     struct cli_change *c = &a->change;
-    struct cli_command command = *given;
+    CLEANUP(cli_command_done) struct cli_command command = *given;
+    command.answers = NULL;
     struct cli_endpoint *where = &command.where;
     command.format = CLI_TABLE;
     if (cluster->node) {

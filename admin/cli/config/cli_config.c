@@ -46,9 +46,7 @@ bool cli_config_is_exported(const struct object_kind *kind)
 
 bool cli_config_is_masked(const Admin__Setting *setting)
 {
-    if (setting->current_name[0])
-        return setting->is_secret && setting->value[0];
-    return strcmp(setting->value, "(secret)") == 0 || strcmp(setting->value, "(hidden)") == 0;
+    return setting->is_secret && setting->value[0];
 }
 
 bool cli_config_needs_secret(const struct object_field *secret, const void *object)

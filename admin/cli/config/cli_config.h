@@ -28,13 +28,13 @@ int cli_config_read_groups(struct cli_command *command, struct arena *arena,
 int cli_config_read_kind(struct cli_command *command, const struct object_kind *kind,
                          struct arena *arena, struct config_file_section *ret_section);
 
-/* The name of a setting as it is shown and exported; an older node sends only `name`. */
+/* A 0.6.0 node gives a renamed setting's former name in `name`. */
 static inline char *cli_config_setting_name(const Admin__Setting *setting)
 {
-    return setting->current_name[0] ? setting->current_name : setting->name;
+    return setting->current_name;
 }
 
-/* Whether a setting's value is the mask of a secret. An older node does not send is_secret. */
+/* Whether a setting's value is the mask of a secret. */
 bool cli_config_is_masked(const Admin__Setting *setting);
 
 /* Whether the object cannot do without this secret, as far as its other fields tell. */

@@ -42,7 +42,7 @@ void cli_loss_add_change(struct cli_loss *loss, const struct object_kind *kind,
         strbuf_add(&loss->filters, span_of((const void *)&filter->object, sizeof(void *)));
 }
 
-/* An error is left to the change itself, and an earlier release cannot count. */
+/* An error is left to the change itself. */
 void cli_loss_end_cluster(struct cli_loss *loss, struct cli_command *command)
 {
     CLEANUP(cli_client_reply_done) struct cli_reply reply = {0};

@@ -4,7 +4,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/util/cleanup.h"
 #include "presenced/admin/v1/admin.rpc.h"
 #include "proto/config/setting_history.h"
 #include "proto/rpc/check_family.h"
@@ -19,14 +18,12 @@ static int recommend_set(struct cli_command *command, const struct setting_histo
                          const char *value, bool *ret_is_weaker)
 {
     Admin__SetSettingRequest request = ADMIN__SET_SETTING_REQUEST__INIT;
-    int exit_code = CLI_EXIT_OK;
 
     request.name = UNCONST(row->name);
     request.value = UNCONST(value);
-    CLEANUP(cli_command_release)
-    Admin__Setting *setting = CLI_CALL(command, SettingService_Set, &request, &exit_code);
+    Admin__Setting *setting = CLI_CALL(command, SettingService_Set, &request);
     *ret_is_weaker = setting && setting_history_is_weaker(row, setting->value);
-    return setting ? CLI_EXIT_OK : exit_code;
+    return setting ? CLI_EXIT_OK : command->exit_code;
 }
 
 /* If the setting has a weaker value, changes it and adds it to changes. Returns an exit code.
@@ -39,10 +36,9 @@ static int recommend_apply(struct cli_command *command, const struct setting_his
     int exit_code = CLI_EXIT_OK;
 
     request.name = UNCONST(row->name);
-    CLEANUP(cli_command_release)
-    Admin__Setting *former = CLI_CALL(command, SettingService_Get, &request, &exit_code);
+    Admin__Setting *former = CLI_CALL(command, SettingService_Get, &request);
     if (!former || !setting_history_is_weaker(row, former->value))
-        return exit_code;
+        return command->exit_code;
     bool is_weaker = false;
     if (!is_dry_run)
         exit_code = recommend_set(command, row, "", &is_weaker);

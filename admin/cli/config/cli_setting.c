@@ -38,14 +38,11 @@ static int cli_setting_list(struct cli_command *command)
 {
     static const char *const headers[] = {"NAME", "VALUE", "DEFAULT", "RANGE", "WHAT IT IS"};
     Admin__ListSettingsRequest request = ADMIN__LIST_SETTINGS_REQUEST__INIT;
-    int exit_code = CLI_EXIT_OK;
-    CLEANUP(cli_command_release)
-    Admin__ListSettingsResponse *answer =
-        CLI_CALL(command, SettingService_List, &request, &exit_code);
+    Admin__ListSettingsResponse *answer = CLI_CALL(command, SettingService_List, &request);
     if (answer && command->arg_count > 0)
         setting_filter(answer, command->args[0]);
     if (!answer || cli_command_print(command, answer))
-        return exit_code;
+        return command->exit_code;
     struct cli_table *table = cli_output_table(headers, command->format == CLI_WIDE ? 5 : 3);
     for (size_t i = 0; i < answer->n_settings; i++) {
         const Admin__Setting *setting = answer->settings[i];
@@ -60,11 +57,9 @@ static int cli_setting_list(struct cli_command *command)
 static int setting_show(struct cli_command *command, const struct rpc_signature *method,
                         const ProtobufCMessage *request, bool is_set)
 {
-    int exit_code = CLI_EXIT_OK;
-    CLEANUP(cli_command_release)
-    Admin__Setting *setting = CLI_CALL_AS(Admin__Setting, command, method, request, &exit_code);
+    Admin__Setting *setting = CLI_CALL_AS(Admin__Setting, command, method, request);
     if (!setting || cli_command_print(command, setting))
-        return exit_code;
+        return command->exit_code;
     if (is_set)
         (void)printf("%s is %s\n", command->args[0], setting->value);
     else
@@ -143,12 +138,9 @@ static int cli_setting_log(struct cli_command *command)
     Admin__SetLogLevelRequest request = ADMIN__SET_LOG_LEVEL_REQUEST__INIT;
     request.module = module;
     request.level = UNCONST(level);
-    int exit_code = CLI_EXIT_OK;
-    CLEANUP(cli_command_release)
-    Admin__SetLogLevelResponse *answer =
-        CLI_CALL(command, LogService_SetLevel, &request, &exit_code);
+    Admin__SetLogLevelResponse *answer = CLI_CALL(command, LogService_SetLevel, &request);
     if (!answer || cli_command_print(command, answer))
-        return exit_code;
+        return command->exit_code;
     (void)printf("%s logs %s%s%s\n", answer->node, module, module[0] ? " at " : "at ", level);
     return CLI_EXIT_OK;
 }

@@ -16,6 +16,7 @@
 #include "base/sys/build_version.h"
 #include "base/util/cleanup.h"
 #include "base/util/macros.h"
+#include "base/util/mem.h"
 #include "proto/rpc/object/object_value.h"
 #include "proto/rpc/rpc_json.h"
 #include "proto/rpc/rpc_status.h"
@@ -388,33 +389,60 @@ int cli_command_fail(const struct cli_command *command, const struct cli_reply *
                : CLI_EXIT_REFUSED;
 }
 
-void *cli_command_call(struct cli_command *command, const struct rpc_signature *method,
-                       const ProtobufCMessage *request, int *ret_exit)
-{
-    struct cli_reply reply;
-    (void)cli_client_call(command->client, method, request, &reply);
-    if (reply.status == RPC_STATUS_OK)
-        return STEAL(reply.answer);
+struct cli_answer {
+    struct cli_answer *next;
+    const struct rpc_signature *method;
+    ProtobufCMessage *message; /* NULL after a failed call */
+};
 
-    *ret_exit = cli_command_fail(command, &reply);
-    cli_client_reply_done(&reply);
-    return NULL;
+static struct cli_answer *answer_of(struct cli_command *command,
+                                    const struct rpc_signature *method)
+{
+    for (struct cli_answer *answer = command->answers; answer; answer = answer->next)
+        if (answer->method == method)
+            return answer;
+    struct cli_answer *answer = mem_zeroed(1, sizeof(*answer));
+    *answer = (struct cli_answer){.next = command->answers, .method = method};
+    command->answers = answer;
+    return answer;
+}
+
+void *cli_command_take(struct cli_command *command, const struct rpc_signature *method,
+                       struct cli_reply *reply)
+{
+    struct cli_answer *answer = answer_of(command, method);
+    const bool is_ok = reply->status == RPC_STATUS_OK;
+
+    command->exit_code = is_ok ? CLI_EXIT_OK : cli_command_fail(command, reply);
+    protobuf_c_message_free_unpacked(answer->message, NULL);
+    answer->message = is_ok ? STEAL(reply->answer) : NULL;
+    return answer->message;
+}
+
+void *cli_command_call(struct cli_command *command, const struct rpc_signature *method,
+                       const ProtobufCMessage *request)
+{
+    CLEANUP(cli_client_reply_done) struct cli_reply reply;
+    (void)cli_client_call(command->client, method, request, &reply);
+    return cli_command_take(command, method, &reply);
 }
 
 void *cli_command_call_as(const char *type_name, struct cli_command *command,
-                          const struct rpc_signature *method, const ProtobufCMessage *request,
-                          int *ret_exit)
+                          const struct rpc_signature *method, const ProtobufCMessage *request)
 {
     assert(strcmp(method->out->c_name, type_name) == 0);
     (void)type_name;
-    return cli_command_call(command, method, request, ret_exit);
+    return cli_command_call(command, method, request);
 }
 
-void cli_command_release(void *answer)
+void cli_command_done(struct cli_command *command)
 {
-    ProtobufCMessage *message = *(ProtobufCMessage **)answer;
-    if (message)
-        protobuf_c_message_free_unpacked(message, NULL);
+    while (command->answers) {
+        struct cli_answer *answer = command->answers;
+        command->answers = answer->next;
+        protobuf_c_message_free_unpacked(answer->message, NULL);
+        free(answer);
+    }
 }
 
 bool cli_command_print(const struct cli_command *command, const void *answer)

@@ -51,6 +51,8 @@ struct cli_command {
     struct cli_given given[CLI_GIVEN_MAX]; /* the verb's own options, in their order */
     size_t given_count;
     struct cli_client *client;
+    int exit_code;              /* of the latest call */
+    struct cli_answer *answers; /* the latest of each method */
 };
 
 /* Options that only some verbs take. */
@@ -97,36 +99,40 @@ char *cli_command_text(const struct cli_command *command, const char *name);
 int cli_command_parse(struct cli_command *command, const struct cli_verb *verbs, size_t count,
                       int argc, char **argv);
 
+/* Frees the answers. */
+void cli_command_done(struct cli_command *command);
+
 /* Selects the endpoint: --socket, --node, PRESENCECTL_NODE, or the only admin socket in
  * /run/presenced. Returns -1 to continue, or an exit code after printing what is missing. */
 int cli_command_find_node(struct cli_command *command);
 
-/* Calls a method and returns the response, which the caller frees with
- * protobuf_c_message_free_unpacked(). On failure prints the error, sets *ret_exit and returns
- * NULL. */
+/* Calls a method, sets exit_code and returns the response. On failure prints the error and
+ * returns NULL.
+ *
+ * The command owns the response until the next call of the same method returns. So a loop holds
+ * one page at a time, and its next request may point into that page. */
 void *cli_command_call(struct cli_command *command, const struct rpc_signature *method,
-                       const ProtobufCMessage *request, int *ret_exit);
+                       const ProtobufCMessage *request);
 
-/* The same with the method's types: CLI_CALL(command, TeamService_Link, &request, &exit_code).
- */
-#define CLI_CALL(command, method, request, ret_exit)                                           \
-    ((method##__RESPONSE *)cli_command_call(command, CLI_REQUEST(method, request), ret_exit))
+/* The same with the method's types: CLI_CALL(command, TeamService_Link, &request). */
+#define CLI_CALL(command, method, request)                                                     \
+    ((method##__RESPONSE *)cli_command_call(command, CLI_REQUEST(method, request)))
 
 /* For code that serves several methods with one type of response. Asserts that type. */
-#define CLI_CALL_AS(Type, command, method, request, ret_exit)                                  \
-    ((Type *)cli_command_call_as(#Type, command, method, request, ret_exit))
+#define CLI_CALL_AS(Type, command, method, request)                                            \
+    ((Type *)cli_command_call_as(#Type, command, method, request))
 void *cli_command_call_as(const char *type_name, struct cli_command *command,
-                          const struct rpc_signature *method, const ProtobufCMessage *request,
-                          int *ret_exit);
+                          const struct rpc_signature *method, const ProtobufCMessage *request);
+
+/* The second half of cli_command_call(), for a caller that has first examined the reply. */
+void *cli_command_take(struct cli_command *command, const struct rpc_signature *method,
+                       struct cli_reply *reply);
 
 /* Prints a failed reply, also as JSON or YAML if that is selected. */
 void cli_command_report(const struct cli_command *command, const struct cli_reply *reply);
 
 /* The same; returns the exit code for that error. */
 int cli_command_fail(const struct cli_command *command, const struct cli_reply *reply);
-
-/* CLEANUP() function for such a response. */
-void cli_command_release(void *answer);
 
 /* If JSON or YAML output is selected, prints the response and returns true. */
 bool cli_command_print(const struct cli_command *command, const void *answer);

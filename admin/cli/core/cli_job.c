@@ -33,26 +33,25 @@ static bool cli_job_is_table(const struct cli_command *command)
 }
 
 static Admin__Job *cli_job_call(struct cli_command *command, const struct rpc_signature *method,
-                                const char *name, int *ret_exit)
+                                const char *name)
 {
     Admin__ObjectRequest request = ADMIN__OBJECT_REQUEST__INIT;
     request.name = UNCONST(name);
-    return CLI_CALL_AS(Admin__Job, command, method, &request.base, ret_exit);
+    return CLI_CALL_AS(Admin__Job, command, method, &request.base);
 }
 
-Admin__Job *cli_job_await(struct cli_command *command, const char *id, int *ret_exit)
+Admin__Job *cli_job_await(struct cli_command *command, const char *id)
 {
     const bool shows_progress = isatty(STDERR_FILENO);
     for (;;) {
-        CLEANUP(cli_command_release)
-        Admin__Job *job = cli_job_call(command, RPC_SIGNATURE(JobService_Get), id, ret_exit);
+        Admin__Job *job = cli_job_call(command, RPC_SIGNATURE(JobService_Get), id);
         if (shows_progress)
             (void)fputs("\r\033[K", stderr);
-        if (!job && *ret_exit == CLI_EXIT_UNREACHABLE)
+        if (!job && command->exit_code == CLI_EXIT_UNREACHABLE)
             cli_output_error(NULL, "the job continues; on any node: presencectl job wait %s",
                              id);
         if (!job || job->finished_us)
-            return STEAL(job);
+            return job;
         if (shows_progress)
             (void)fprintf(stderr, "%s: %u of %u %.40s", job->state, job->processed,
                           MAX(job->total, job->processed), job->message);
@@ -79,19 +78,16 @@ int cli_job_read_report(struct cli_command *command, const Admin__Job *job,
                         cli_job_line_fn each, void *arg)
 {
     Admin__JobReportRequest request = ADMIN__JOB_REPORT_REQUEST__INIT;
-    CLEANUP(arena_done) struct arena arena = {0};
-    int exit_code = CLI_EXIT_OK;
     request.name = job->name;
     do {
-        CLEANUP(cli_command_release)
-        Admin__JobReport *page = CLI_CALL(command, JobService_GetReport, &request, &exit_code);
+        Admin__JobReport *page = CLI_CALL(command, JobService_GetReport, &request);
         if (!page)
             break;
         for (size_t i = 0; i < page->n_lines; i++)
             each(job, page->lines[i], arg);
-        request.page_token = arena_text(&arena, span_text(page->next_page_token));
+        request.page_token = page->next_page_token;
     } while (request.page_token[0]);
-    return exit_code;
+    return command->exit_code;
 }
 
 static int cli_job_print(struct cli_command *command, const Admin__Job *job)
@@ -122,13 +118,11 @@ static int cli_job_print(struct cli_command *command, const Admin__Job *job)
 
 static int cli_job_wait_and_print(struct cli_command *command, const char *id)
 {
-    int exit_code = CLI_EXIT_OK;
-    CLEANUP(cli_command_release)
-    Admin__Job *job = cli_job_await(command, id, &exit_code);
-    if (job)
-        exit_code = cli_job_print(command, job);
-    if (job && exit_code == CLI_EXIT_OK &&
-        (job->failed || strcmp(job->state, "succeeded") != 0))
+    const Admin__Job *job = cli_job_await(command, id);
+    if (!job)
+        return command->exit_code;
+    const int exit_code = cli_job_print(command, job);
+    if (exit_code == CLI_EXIT_OK && (job->failed || strcmp(job->state, "succeeded") != 0))
         return CLI_EXIT_REFUSED;
     return exit_code;
 }
@@ -145,10 +139,8 @@ int cli_job_follow(struct cli_command *command, const Admin__Job *job)
 int cli_job_submit(struct cli_command *command, const struct rpc_signature *method,
                    const ProtobufCMessage *request)
 {
-    int exit_code = CLI_EXIT_OK;
-    CLEANUP(cli_command_release)
-    Admin__Job *job = CLI_CALL_AS(Admin__Job, command, method, request, &exit_code);
-    return job ? cli_job_follow(command, job) : exit_code;
+    Admin__Job *job = CLI_CALL_AS(Admin__Job, command, method, request);
+    return job ? cli_job_follow(command, job) : command->exit_code;
 }
 
 int cli_job_wait(struct cli_command *command)
@@ -158,12 +150,9 @@ int cli_job_wait(struct cli_command *command)
 
 int cli_job_cancel_by(struct cli_command *command, const struct rpc_signature *method)
 {
-    int exit_code = CLI_EXIT_OK;
-    CLEANUP(cli_command_release)
-    Admin__Job *asked = cli_job_call(command, method, command->args[0], &exit_code);
-    CLEANUP(cli_command_release)
-    Admin__Job *job = asked ? cli_job_await(command, asked->name, &exit_code) : NULL;
-    return job ? cli_job_print(command, job) : exit_code;
+    Admin__Job *asked = cli_job_call(command, method, command->args[0]);
+    Admin__Job *job = asked ? cli_job_await(command, asked->name) : NULL;
+    return job ? cli_job_print(command, job) : command->exit_code;
 }
 
 int cli_job_cancel(struct cli_command *command)
@@ -192,16 +181,13 @@ int cli_job_undo(struct cli_command *command)
 {
     Admin__ObjectRequest request = ADMIN__OBJECT_REQUEST__INIT;
     CLEANUP(strbuf_done) struct strbuf what = {0};
-    int exit_code = CLI_EXIT_OK;
-    CLEANUP(cli_command_release)
-    Admin__Job *job =
-        cli_job_call(command, RPC_SIGNATURE(JobService_Get), command->args[0], &exit_code);
+    Admin__Job *job = cli_job_call(command, RPC_SIGNATURE(JobService_Get), command->args[0]);
     if (!job)
-        return exit_code;
+        return command->exit_code;
     strbuf_add_text(&what, "undoing the changes to ");
     cli_job_add_size(job, &what);
     strbuf_printf(&what, " by the %s job", job->type);
-    exit_code = cli_command_confirm(command, what.data, job->name);
+    const int exit_code = cli_command_confirm(command, what.data, job->name);
     request.name = job->name;
     return exit_code != CLI_EXIT_OK
                ? exit_code
@@ -210,12 +196,9 @@ int cli_job_undo(struct cli_command *command)
 
 int cli_job_show(struct cli_command *command)
 {
-    int exit_code = CLI_EXIT_OK;
-    CLEANUP(cli_command_release)
-    Admin__Job *job =
-        cli_job_call(command, RPC_SIGNATURE(JobService_Get), command->args[0], &exit_code);
+    Admin__Job *job = cli_job_call(command, RPC_SIGNATURE(JobService_Get), command->args[0]);
     if (!job)
-        return exit_code;
+        return command->exit_code;
     if (cli_job_is_table(command)) {
         CLEANUP(strbuf_done) struct strbuf columns = {0};
         char buffer[CLI_OUTPUT_CELL];

@@ -14,9 +14,9 @@ int cli_job_wait(struct cli_command *command);
 int cli_job_cancel(struct cli_command *command);
 int cli_job_undo(struct cli_command *command);
 
-/* Returns the job once it has ended; or NULL, and sets *ret_exit. A terminal shows its
- * progress. */
-Admin__Job *cli_job_await(struct cli_command *command, const char *id, int *ret_exit);
+/* Returns the job once it has ended; or NULL, and sets command->exit_code. A terminal shows
+ * its progress. The id must not point into an answer of JobService_Get. */
+Admin__Job *cli_job_await(struct cli_command *command, const char *id);
 
 /* Calls `each` for the lines of a job's report. */
 typedef void (*cli_job_line_fn)(const Admin__Job *job, const Admin__JobReportLine *line,

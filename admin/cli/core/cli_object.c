@@ -85,11 +85,10 @@ static int verb_call(struct cli_command *command, const char *method, const void
                      const char *done)
 {
     const struct object_kind *kind = command->verb->data;
-    int exit_code = CLI_EXIT_OK;
-    CLEANUP(cli_command_release)
-    ProtobufCMessage *object = cli_command_call(
-        command, cli_client_method(kind->service, method), request, &exit_code);
+    ProtobufCMessage *object =
+        cli_command_call(command, cli_client_method(kind->service, method), request);
 
+    int exit_code = command->exit_code;
     if (object && !done)
         cli_object_print(command, kind, object);
     if (object && done && verb_has_failed_test(kind, request, object))
@@ -127,8 +126,8 @@ static bool verb_is_tried(const struct object_kind *kind)
     return kind == &kinds_ldap_directory || kind == &kinds_ldap_filter;
 }
 
-/* Says what a new LDAP filter or search base would remove. Returns 0 or an exit code. An
- * earlier release lacks the method, and the update itself reports other errors. */
+/* Says what a new LDAP filter or search base would remove. Returns 0 or an exit code. The
+ * update itself reports errors. */
 static int verb_try_ldap(struct cli_command *command, const struct cli_object_input *input,
                          struct arena *arena)
 {
@@ -191,15 +190,14 @@ static int verb_test(struct cli_command *command)
     const struct object_kind *kind = command->verb->data;
     struct cli_object_input input;
 
-    int exit_code = cli_object_options_read(command, kind, false, &arena, &input);
+    const int exit_code = cli_object_options_read(command, kind, false, &arena, &input);
     if (exit_code != CLI_EXIT_OK)
         return exit_code;
-    CLEANUP(cli_command_release)
     Admin__ConnectionTest *test =
         CLI_CALL_AS(Admin__ConnectionTest, command, cli_client_method(kind->service, "Test"),
-                    verb_request(command, &input, &arena), &exit_code);
+                    verb_request(command, &input, &arena));
     if (!test)
-        return exit_code;
+        return command->exit_code;
     if (!cli_command_print(command, test)) {
         struct cli_table *table = cli_output_table(headers, 4);
         for (size_t i = 0; i < test->n_steps; i++) {

@@ -19,14 +19,11 @@ int cli_pages_print(struct cli_command *command, const struct cli_pages *pages)
         is_table ? cli_output_table(pages->headers, pages->header_count) : NULL;
     json_t *list = json_array(), *document = json_pack("{s:O}", pages->name, list);
     CLEANUP(strbuf_done) struct strbuf token = {0};
-    int exit_code = CLI_EXIT_OK;
 
     strbuf_add_text(&token, "");
     do {
         *pages_field(pages->request, "page_token") = token.data;
-        CLEANUP(cli_command_release)
-        ProtobufCMessage *page =
-            cli_command_call(command, pages->method, pages->request, &exit_code);
+        ProtobufCMessage *page = cli_command_call(command, pages->method, pages->request);
         if (!page)
             break;
         if (table && pages->add_rows_with) {
@@ -46,7 +43,7 @@ int cli_pages_print(struct cli_command *command, const struct cli_pages *pages)
     } while (token.size > 0);
     if (table) {
         cli_output_print(table);
-    } else if (exit_code == CLI_EXIT_OK) {
+    } else if (command->exit_code == CLI_EXIT_OK) {
         cli_output_count(json_array_size(list));
         if (pages->more_key)
             (void)json_object_set_new(document, pages->more_key, json_false());
@@ -56,5 +53,5 @@ int cli_pages_print(struct cli_command *command, const struct cli_pages *pages)
     }
     json_decref(document);
     json_decref(list);
-    return exit_code;
+    return command->exit_code;
 }

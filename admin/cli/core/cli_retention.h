@@ -6,8 +6,7 @@
 #include "presenced/admin/v1/admin.pb-c.h"
 
 /* Both append a sentence if anything would be removed. They report no error, because the change
- * itself does, and an earlier release cannot count. Any setting may be given; the value "" is
- * its default. */
+ * itself does. Any setting may be given; the value "" is its default. */
 void cli_retention_size(struct cli_command *command, const char *setting, const char *value,
                         struct strbuf *ret_text);
 void cli_retention_policy_size(struct cli_command *command,

@@ -287,34 +287,26 @@ static int upload_confirm(const struct cli_upload *u)
     return cli_command_confirm(u->command, what.data, u->file_name);
 }
 
-Admin__Job *cli_upload_submit(struct cli_upload *u, size_t rows_max, int *ret_exit)
+Admin__Job *cli_upload_submit(struct cli_upload *u, size_t rows_max)
 {
     Admin__BulkRowsRequest *request = &u->request;
+    int exit_code = CLI_EXIT_OK;
+
     upload_describe(u);
     while (upload_fill_part(u, &rows_max)) {
-        /* A node of an earlier release may not know dry runs, so its answer must come first. */
-        request->more =
-            (!u->is_at_end && rows_max > 0) || (request->dry_run && !request->job[0]);
-        *ret_exit = upload_confirm(u);
-        if (*ret_exit != CLI_EXIT_OK) {
-            upload_cancel(u);
-            return NULL;
-        }
-        CLEANUP(cli_command_release)
-        Admin__Job *job =
-            CLI_CALL_AS(Admin__Job, u->command, u->table->method, &request->base, ret_exit);
+        request->more = !u->is_at_end && rows_max > 0;
+        exit_code = upload_confirm(u);
+        if (exit_code != CLI_EXIT_OK)
+            break;
+        Admin__Job *job = CLI_CALL_AS(Admin__Job, u->command, u->table->method, &request->base);
         arena_wipe(&u->rows_arena);
         request->n_rows = request->n_ignored_columns = u->size = 0;
         if (!job || !request->more)
-            return STEAL(job);
+            return job;
         request->job = arena_text(&u->arena, span_text(job->name));
-        if (request->dry_run && !job->dry_run) {
-            cli_output_error("upgrade the node", "the node has no dry run for this job");
-            break;
-        }
     }
     upload_cancel(u);
-    *ret_exit = CLI_EXIT_REFUSED;
+    u->command->exit_code = u->is_unreadable ? CLI_EXIT_REFUSED : exit_code;
     return NULL;
 }
 
@@ -331,7 +323,6 @@ static int upload_run_file(struct cli_command *command, const struct cli_upload_
     CLEANUP(cli_upload_done)
     struct cli_upload u = {.command = command, .file_name = command->args[0]};
     const struct table_reader *reader = &u.stream.reader;
-    int exit_code = CLI_EXIT_OK;
     if (!cli_upload_open(&u, table, file, cli_command_flag(command, "encoding")))
         return cli_table_file_refuse(command, reader->error.data);
     if (table_reader_is_empty(reader))
@@ -341,11 +332,10 @@ static int upload_run_file(struct cli_command *command, const struct cli_upload_
         return cli_table_file_refuse(command, "this is an export of Unified CM, whose digest "
                                               "credentials are encrypted");
     cli_table_file_warn(command, reader);
-    CLEANUP(cli_command_release)
-    Admin__Job *job = cli_upload_submit(&u, SIZE_MAX, &exit_code);
+    Admin__Job *job = cli_upload_submit(&u, SIZE_MAX);
     if (u.is_unreadable)
         return cli_table_file_refuse(command, reader->error.data);
-    return job ? cli_job_follow(command, job) : exit_code;
+    return job ? cli_job_follow(command, job) : command->exit_code;
 }
 
 int cli_upload_run_with(struct cli_command *command, const struct cli_upload_table *table)

@@ -45,9 +45,9 @@ char **cli_upload_cell(const struct cli_upload *u, const Admin__BulkRow *row,
                        const char *column);
 bool cli_upload_has_column(const struct cli_upload *u, const char *column);
 
-/* Submits the next rows as one job, which the caller frees. Returns NULL and sets *ret_exit
+/* Submits the next rows as one job. Returns NULL and sets the command's exit_code
  * after printing a failed call, or with is_unreadable set. */
-Admin__Job *cli_upload_submit(struct cli_upload *u, size_t rows_max, int *ret_exit);
+Admin__Job *cli_upload_submit(struct cli_upload *u, size_t rows_max);
 
 void cli_upload_done(struct cli_upload *u);
 

@@ -58,7 +58,7 @@ static void bundle_add(const struct bundle *b, const char *node, const char *nam
 /* Runs a command on the open connection, with both output streams in a file. */
 static int bundle_run_into(const struct bundle *b, const char *const *words, int fd)
 {
-    struct cli_command part;
+    CLEANUP(cli_command_done) struct cli_command part = {0};
     char *argv[BUNDLE_WORDS_MAX + 1] = {UNCONST("presencectl")};
     int argc = 1;
 

@@ -71,14 +71,11 @@ static bool capture_exists(const Admin__Capture *capture)
     return capture->started_us != 0;
 }
 
-/* Frees the answer, which may be NULL. */
-static int capture_show(const struct cli_command *command, Admin__Capture *answer,
-                        int exit_code)
+/* capture: NULL after a failed call. */
+static int capture_show(const struct cli_command *command, const Admin__Capture *capture)
 {
-    CLEANUP(cli_command_release) Admin__Capture *capture = answer;
-
     if (!capture)
-        return exit_code;
+        return command->exit_code;
     if (!capture_exists(capture))
         return CLI_EXIT_REFUSED;
     if (!cli_command_print(command, capture))
@@ -106,45 +103,37 @@ static int capture_run_start(struct cli_command *command)
 {
     Admin__StartCaptureRequest request = ADMIN__START_CAPTURE_REQUEST__INIT;
     const bool is_address = cidr_parse(span_text(command->args[0]), &(struct cidr){0}) == 0;
-    int exit_code = CLI_EXIT_OK;
 
     *(is_address ? &request.address : &request.user) = UNCONST(command->args[0]);
     if (!capture_take_number(command, "seconds", 1, &request.seconds) ||
         !capture_take_number(command, "kib", 1024, &request.size_max))
         return CLI_EXIT_USAGE;
-    Admin__Capture *capture = CLI_CALL(command, CaptureService_Start, &request, &exit_code);
-    return capture_show(command, capture, exit_code);
+    return capture_show(command, CLI_CALL(command, CaptureService_Start, &request));
 }
 
 static int capture_run_show(struct cli_command *command)
 {
     const Admin__GetCaptureRequest request = ADMIN__GET_CAPTURE_REQUEST__INIT;
-    int exit_code = CLI_EXIT_OK;
 
-    Admin__Capture *capture = CLI_CALL(command, CaptureService_Get, &request, &exit_code);
-    return capture_show(command, capture, exit_code);
+    return capture_show(command, CLI_CALL(command, CaptureService_Get, &request));
 }
 
 static int capture_run_stop(struct cli_command *command)
 {
     const Admin__StopCaptureRequest request = ADMIN__STOP_CAPTURE_REQUEST__INIT;
-    int exit_code = CLI_EXIT_OK;
 
-    Admin__Capture *capture = CLI_CALL(command, CaptureService_Stop, &request, &exit_code);
-    return capture_show(command, capture, exit_code);
+    return capture_show(command, CLI_CALL(command, CaptureService_Stop, &request));
 }
 
 static int capture_run_save(struct cli_command *command)
 {
     Admin__GetCaptureRequest request = ADMIN__GET_CAPTURE_REQUEST__INIT;
     const char *path = command->args[0];
-    int exit_code = CLI_EXIT_OK;
 
     request.with_file = true;
-    CLEANUP(cli_command_release)
-    Admin__Capture *capture = CLI_CALL(command, CaptureService_Get, &request, &exit_code);
+    Admin__Capture *capture = CLI_CALL(command, CaptureService_Get, &request);
     if (!capture || !capture_exists(capture))
-        return capture ? CLI_EXIT_REFUSED : exit_code;
+        return capture ? CLI_EXIT_REFUSED : command->exit_code;
     FILE *file = strcmp(path, "-") == 0 ? stdout : fopen(path, "wxe");
     const bool is_written = file && fputs(capture->file, file) >= 0;
     if (!file || (file == stdout ? fflush(file) : fclose(file)) != 0 || !is_written) {
@@ -160,12 +149,10 @@ static int capture_run_save(struct cli_command *command)
 static int capture_run_remove(struct cli_command *command)
 {
     const Admin__DeleteCaptureRequest request = ADMIN__DELETE_CAPTURE_REQUEST__INIT;
-    int exit_code = CLI_EXIT_OK;
 
-    CLEANUP(cli_command_release)
-    Admin__Capture *capture = CLI_CALL(command, CaptureService_Delete, &request, &exit_code);
+    Admin__Capture *capture = CLI_CALL(command, CaptureService_Delete, &request);
     if (!capture)
-        return exit_code;
+        return command->exit_code;
     if (!cli_command_print(command, capture))
         cli_output_line("capture removed");
     return capture_report_silent(capture);

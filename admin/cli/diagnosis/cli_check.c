@@ -4,7 +4,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/util/cleanup.h"
 #include "presenced/admin/v1/admin.rpc.h"
 #include "proto/rpc/check_family.h"
 
@@ -72,12 +71,9 @@ static int cli_check_run(struct cli_command *command)
     request.is_local = cli_command_flag(command, "local") != NULL;
     if (cli_command_flag(command, "only"))
         request.node = UNCONST(cli_command_flag(command, "only"));
-    int exit_code = CLI_EXIT_OK;
-    CLEANUP(cli_command_release)
-    Admin__RunChecksResponse *answer =
-        CLI_CALL(command, CheckService_Run, &request, &exit_code);
+    Admin__RunChecksResponse *answer = CLI_CALL(command, CheckService_Run, &request);
     if (!answer)
-        return exit_code;
+        return command->exit_code;
     const bool is_strict = cli_command_flag(command, "strict") != NULL;
     size_t counts[4] = {0}, note_count = 0;
     for (size_t i = 0; i < answer->n_findings; i++) {

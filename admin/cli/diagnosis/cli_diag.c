@@ -42,11 +42,9 @@ static void diag_print_expiries(const struct cli_command *command,
 static int diag_expiry(struct cli_command *command)
 {
     const Admin__ListExpiriesRequest request = ADMIN__LIST_EXPIRIES_REQUEST__INIT;
-    int exit_code = CLI_EXIT_OK;
-    CLEANUP(cli_command_release)
-    Admin__ExpiryList *list = CLI_CALL(command, DiagService_ListExpiries, &request, &exit_code);
+    Admin__ExpiryList *list = CLI_CALL(command, DiagService_ListExpiries, &request);
     if (!list)
-        return exit_code;
+        return command->exit_code;
     if (!cli_command_print(command, list))
         diag_print_expiries(command, list);
     return diag_report_silent(list->silent_nodes, list->n_silent_nodes);
@@ -57,7 +55,6 @@ static int diag_log(struct cli_command *command)
     Admin__ListLogsRequest request = ADMIN__LIST_LOGS_REQUEST__INIT;
     const char *limit = cli_command_flag(command, "limit");
     uint64_t count = 0;
-    int exit_code = CLI_EXIT_OK;
 
     if (limit && (decimal_u64(span_text(limit), &count) < 0 || count == 0)) {
         cli_output_error(NULL, "--limit needs a positive number");
@@ -68,10 +65,9 @@ static int diag_log(struct cli_command *command)
     request.level = cli_command_text(command, "level");
     if (command->arg_count > 0)
         request.text = UNCONST(command->args[0]);
-    CLEANUP(cli_command_release)
-    Admin__LogLineList *list = CLI_CALL(command, DiagService_ListLogs, &request, &exit_code);
+    Admin__LogLineList *list = CLI_CALL(command, DiagService_ListLogs, &request);
     if (!list)
-        return exit_code;
+        return command->exit_code;
     for (size_t i = cli_command_print(command, list) ? 0 : list->n_lines; i-- > 0;) {
         const Admin__LogLine *line = list->lines[i];
         char time[CLI_OUTPUT_CELL];
@@ -107,15 +103,13 @@ static void diag_print_scrubs(const Admin__ScrubList *list)
 static int diag_scrub(struct cli_command *command)
 {
     Admin__ScrubRequest request = ADMIN__SCRUB_REQUEST__INIT;
-    int exit_code = CLI_EXIT_OK;
 
     if (command->arg_count > 0)
         request.node = UNCONST(command->args[0]);
-    CLEANUP(cli_command_release)
     Admin__ScrubList *list =
-        CLI_CALL_AS(Admin__ScrubList, command, command->verb->data, &request.base, &exit_code);
+        CLI_CALL_AS(Admin__ScrubList, command, command->verb->data, &request.base);
     if (!list)
-        return exit_code;
+        return command->exit_code;
     if (!cli_command_print(command, list))
         diag_print_scrubs(list);
     return diag_report_silent(list->silent_nodes, list->n_silent_nodes);

@@ -5,7 +5,6 @@
 
 #include "base/net/dns_lookup.h"
 #include "base/net/uds_srv_check.h"
-#include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "presenced/admin/v1/admin.rpc.h"
 
@@ -20,12 +19,9 @@ static const struct cli_flag cli_dns_flags[] = {
 static int dns_print_zone(struct cli_command *command)
 {
     const Admin__ListDnsRequest request = ADMIN__LIST_DNS_REQUEST__INIT;
-    int exit_code = CLI_EXIT_OK;
-    CLEANUP(cli_command_release)
-    Admin__ListDnsResponse *answer =
-        CLI_CALL(command, NodeService_ListDns, &request, &exit_code);
+    Admin__ListDnsResponse *answer = CLI_CALL(command, NodeService_ListDns, &request);
     if (!answer || cli_command_print(command, answer))
-        return exit_code;
+        return command->exit_code;
     for (size_t i = 0; i < answer->n_records; i++)
         (void)printf("%s 3600 IN %s %s\n", answer->records[i]->name, answer->records[i]->type,
                      answer->records[i]->value);

@@ -3,7 +3,6 @@
 
 #include <stdio.h>
 
-#include "base/util/cleanup.h"
 #include "presenced/admin/v1/admin.rpc.h"
 
 static int cli_trace_print(struct cli_command *command)
@@ -12,11 +11,9 @@ static int cli_trace_print(struct cli_command *command)
                                           "NODE", "CLIENT",  "WHAT"};
     Admin__TraceRequest request = ADMIN__TRACE_REQUEST__INIT;
     request.subject = UNCONST(command->args[0]);
-    int exit_code = CLI_EXIT_OK;
-    CLEANUP(cli_command_release)
-    Admin__TraceResponse *answer = CLI_CALL(command, UserService_Trace, &request, &exit_code);
+    Admin__TraceResponse *answer = CLI_CALL(command, UserService_Trace, &request);
     if (!answer || cli_command_print(command, answer))
-        return exit_code;
+        return command->exit_code;
     struct cli_table *table = cli_output_table(headers, 7);
     for (size_t i = 0; i < answer->n_steps; i++) {
         const Admin__TraceStep *s = answer->steps[i];

@@ -31,7 +31,6 @@ static void import_send(struct import_state *s, bool has_more)
     struct cli_import_report *r = s->report;
     if (s->row_count == 0 || r->exit_code != CLI_EXIT_OK)
         return;
-    CLEANUP(cli_command_release)
     Admin__ImportUsersResponse *answer =
         cli_import_report_create(r, s->rows, s->row_count, has_more);
     if (!answer)
@@ -177,7 +176,7 @@ int cli_user_import(struct cli_command *command)
     struct cli_import_report r;
     struct import_files files = {0};
     const bool is_xml = import_is_xml(command);
-    (void)cli_import_report_begin(&r, command);
+    cli_import_report_begin(&r, command);
     for (size_t i = 0; i < command->arg_count && r.exit_code == CLI_EXIT_OK; i++) {
         r.file = command->args[i];
         if (!import_find(&files, r.file, is_xml ? ".xml" : ".csv"))

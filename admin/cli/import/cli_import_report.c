@@ -21,11 +21,14 @@ Admin__ImportUsersResponse *cli_import_report_create(struct cli_import_report *r
     request.rows = rows;
     request.n_rows = count;
     request.more = has_more;
-    request.is_dry_run = r->is_dry_run || count == 0;
-    return CLI_CALL(r->command, UserService_Import, &request, &r->exit_code);
+    request.is_dry_run = r->is_dry_run;
+    Admin__ImportUsersResponse *answer = CLI_CALL(r->command, UserService_Import, &request);
+    if (!answer)
+        r->exit_code = r->command->exit_code;
+    return answer;
 }
 
-bool cli_import_report_begin(struct cli_import_report *r, struct cli_command *command)
+void cli_import_report_begin(struct cli_import_report *r, struct cli_command *command)
 {
     *r = (struct cli_import_report){.command = command,
                                     .is_dry_run = cli_command_flag(command, "dry-run") != NULL,
@@ -33,17 +36,6 @@ bool cli_import_report_begin(struct cli_import_report *r, struct cli_command *co
                                                 cli_command_flag(command, "with-deleted"),
                                     .refusals = json_array(),
                                     .warnings = json_object()};
-    if (!r->is_dry_run && !r->is_merge)
-        return true;
-    /* An older node would ignore both options. */
-    CLEANUP(cli_command_release)
-    Admin__ImportUsersResponse *answer = cli_import_report_create(r, NULL, 0, false);
-    if (answer && !answer->is_dry_run) {
-        cli_output_error("upgrade the node",
-                         "this node supports neither --dry-run nor --merge");
-        r->exit_code = CLI_EXIT_REFUSED;
-    }
-    return r->exit_code == CLI_EXIT_OK;
 }
 
 void cli_import_report_refuse(struct cli_import_report *r, size_t line, const char *user,

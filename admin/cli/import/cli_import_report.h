@@ -17,8 +17,8 @@ struct cli_import_report {
     int exit_code;                  /* not 0: the import has stopped */
 };
 
-/* Returns false after printing an error. Call cli_import_report_end() in any case. */
-bool cli_import_report_begin(struct cli_import_report *r, struct cli_command *command);
+/* Call cli_import_report_end() afterwards. */
+void cli_import_report_begin(struct cli_import_report *r, struct cli_command *command);
 
 /* Calls UserService.Import. NULL after an error, which stops the import. */
 Admin__ImportUsersResponse *cli_import_report_create(struct cli_import_report *r,

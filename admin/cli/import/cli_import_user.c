@@ -82,7 +82,7 @@ static void import_user_count(struct cli_import_user *u,
                               const Admin__RestoreUserResponse *answer)
 {
     struct cli_import_report *r = u->report;
-    if (u->is_new) { /* older nodes do not set is_created */
+    if (u->is_new) {
         u->is_merge = r->is_merge && !answer->is_created;
         r->existing += u->is_merge;
         r->created += !u->is_merge;
@@ -192,7 +192,6 @@ static void import_user_create(struct cli_import_user *u, struct strbuf *ret_ref
     row.user = u->address.data;
     row.password = u->password.data;
     row.is_migrated = true;
-    CLEANUP(cli_command_release)
     Admin__ImportUsersResponse *answer = cli_import_report_create(u->report, &rows, 1, false);
     if (answer && answer->n_refused > 0) {
         strbuf_add_text(ret_refusal, answer->refused[0]->reason);

@@ -30,24 +30,20 @@ static void absent_warn(struct migration *m, const struct absent_kind *kind, con
 void absent_items_report(struct migration *m, Admin__ListAbsentRequest__Kind kind,
                          const char *file)
 {
-    CLEANUP(arena_done) struct arena arena = {0};
     Admin__ListAbsentRequest request = ADMIN__LIST_ABSENT_REQUEST__INIT;
 
     request.kind = kind;
     request.as_of_us = m->as_of_us;
     bool has_more = !m->is_dry_run && migration_has_read(m, absent_kinds[kind].name);
     while (has_more && m->exit_code == CLI_EXIT_OK) {
-        struct cli_reply reply;
         const Admin__AbsentItemList *page =
-            CLI_TRY(m->command->client, MigrationService_ListAbsent, &request, &reply);
-        has_more = reply.status == RPC_STATUS_OK && page->next_page_token[0];
-        if (has_more)
-            request.page_token = arena_text(&arena, span_text(page->next_page_token));
-        for (size_t i = 0; reply.status == RPC_STATUS_OK && i < page->n_items; i++)
+            CLI_CALL(m->command, MigrationService_ListAbsent, &request);
+        m->exit_code = m->command->exit_code;
+        if (!page)
+            return;
+        for (size_t i = 0; i < page->n_items; i++)
             absent_warn(m, &absent_kinds[kind], file, page->items[i]);
-        /* A node of an earlier release remembers no former run. */
-        if (reply.status != RPC_STATUS_OK && reply.status != RPC_STATUS_UNIMPLEMENTED)
-            m->exit_code = cli_command_fail(m->command, &reply);
-        cli_client_reply_done(&reply);
+        request.page_token = page->next_page_token;
+        has_more = page->next_page_token[0] != '\0';
     }
 }

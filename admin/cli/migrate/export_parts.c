@@ -47,10 +47,11 @@ static void parts_await(struct parts_import *import, const char *id)
     struct migration *m = import->m;
     const struct migration_place whole = {import->file_name, 0};
     CLEANUP(strbuf_done) struct strbuf text = {0};
-    CLEANUP(cli_command_release)
-    Admin__Job *job = cli_job_await(m->command, id, &m->exit_code);
-    if (!job)
+    Admin__Job *job = cli_job_await(m->command, id);
+    if (!job) {
+        m->exit_code = m->command->exit_code;
         return;
+    }
     migration_count(m, import->kind, job->created + job->updated, job->unchanged);
     const int exit_code = cli_job_read_report(m->command, job, parts_take_line, import);
     if (exit_code != CLI_EXIT_OK)
@@ -70,21 +71,21 @@ static void parts_run_jobs(struct migration *m, struct cli_upload *u, const char
 {
     struct parts_import import = {.m = m, .kind = kind, .file_name = u->file_name};
     const struct migration_place whole = {u->file_name, 0};
-    Admin__Job *running = NULL;
+    CLEANUP(strbuf_done) struct strbuf running = {0}; /* the job's ID */
     do {
-        int exit_code = CLI_EXIT_OK;
-        Admin__Job *next = !u->is_at_end && m->exit_code == CLI_EXIT_OK
-                               ? cli_upload_submit(u, job_rows, &exit_code)
-                               : NULL;
-        if (running && m->exit_code == CLI_EXIT_OK && exit_code != CLI_EXIT_UNREACHABLE)
-            parts_await(&import, running->name);
+        const bool has_next = !u->is_at_end && m->exit_code == CLI_EXIT_OK;
+        const Admin__Job *next = has_next ? cli_upload_submit(u, job_rows) : NULL;
+        const int exit_code = has_next ? m->command->exit_code : CLI_EXIT_OK;
+        if (running.size > 0 && m->exit_code == CLI_EXIT_OK &&
+            exit_code != CLI_EXIT_UNREACHABLE)
+            parts_await(&import, running.data);
         if (u->is_unreadable)
             migration_fail(m, whole, u->stream.reader.error.data);
         else if (exit_code != CLI_EXIT_OK)
             m->exit_code = exit_code;
-        cli_command_release(&running);
-        running = next;
-    } while (running);
+        strbuf_clear(&running);
+        strbuf_add_text(&running, next ? next->name : "");
+    } while (running.size > 0);
 }
 
 static bool parts_open(struct migration *m, struct cli_upload *u,

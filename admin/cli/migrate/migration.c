@@ -53,16 +53,15 @@ void migration_progress(struct migration *m, const char *what, uint64_t done, ui
 /* Only the first migration may take the present time for the files' date. */
 static void migration_expect_first(struct migration *m)
 {
-    CLEANUP(cli_client_reply_done) struct cli_reply reply = {0};
     Admin__ListAbsentRequest request = ADMIN__LIST_ABSENT_REQUEST__INIT;
 
     request.as_of_us = m->as_of_us;
     request.page_size = 1;
     const Admin__AbsentItemList *page =
-        CLI_TRY(m->command->client, MigrationService_ListAbsent, &request, &reply);
-    if (reply.status != RPC_STATUS_OK && reply.status != RPC_STATUS_UNIMPLEMENTED) {
-        m->exit_code = cli_command_fail(m->command, &reply);
-    } else if (reply.status == RPC_STATUS_OK && page->has_migrated) {
+        CLI_CALL(m->command, MigrationService_ListAbsent, &request);
+    if (!page) {
+        m->exit_code = m->command->exit_code;
+    } else if (page->has_migrated) {
         migration_fail(m, (struct migration_place){"--as-of", 0},
                        "a migration has run before, so give the time when these files were "
                        "exported; old files would otherwise undo newer changes");

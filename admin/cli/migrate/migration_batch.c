@@ -109,7 +109,10 @@ static void batch_report(struct migration_batch *b, size_t i,
 static Admin__MigrationResults *batch_import(struct migration *m,
                                              const Admin__MigrationBatch *request)
 {
-    return CLI_CALL(m->command, MigrationService_Import, request, &m->exit_code);
+    Admin__MigrationResults *answer = CLI_CALL(m->command, MigrationService_Import, request);
+    if (!answer)
+        m->exit_code = m->command->exit_code;
+    return answer;
 }
 
 Admin__MigrationResults *migration_batch_probe(struct migration_batch *b, uint64_t *pairs,
@@ -146,12 +149,11 @@ static void batch_call(struct migration_batch *b)
         request.messages = (Admin__MigratedMessage **)b->items;
         request.n_messages = b->count;
     }
-    CLEANUP(cli_command_release)
     Admin__MigrationResults *answer = batch_import(b->m, &request);
     if (!answer)
         cli_output_error("run the same command again to continue", "%s:%zu: stopped here",
                          b->origins[0].at.file, b->origins[0].at.line);
-    else if (answer->n_results != b->count && request.n_member_lists == 0) /* new in 0.4.0 */
+    else if (answer->n_results != b->count)
         migration_fail(b->m, b->origins[0].at, "the node's response is incomplete");
     for (size_t i = 0; answer && i < answer->n_results && i < b->count; i++)
         batch_report(b, i, answer->results[i]);

@@ -20,7 +20,7 @@ void migration_batch_send(struct migration_batch *b);
 /* Whether this is a dry run that would have created the user or room of this address. */
 bool migration_batch_is_planned(const struct migration_batch *b, struct span address);
 
-/* Asks where messages are stored already (MigrationBatch.probes). Returns NULL after an error;
- * release the answer with cli_command_release(). */
+/* Asks where messages are stored already (MigrationBatch.probes). Returns NULL after an error.
+ * The answer is valid until a batch is sent. */
 Admin__MigrationResults *migration_batch_probe(struct migration_batch *b, uint64_t *pairs,
                                                size_t count);

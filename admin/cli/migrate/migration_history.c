@@ -408,6 +408,7 @@ static void history_send(const struct migration_history *h, struct history_row *
 {
     struct row_sort_entry *entries = mem_zeroed(HISTORY_PROBES, sizeof(*entries));
     uint64_t *pairs = mem_zeroed(HISTORY_PROBES, 2 * sizeof(*pairs));
+    uint32_t *places = mem_zeroed(HISTORY_PROBES, sizeof(*places));
     const uint64_t total = row_sort_count(by_time);
 
     for (uint64_t done = 0; done < total && h->m->exit_code == CLI_EXIT_OK;
@@ -418,17 +419,20 @@ static void history_send(const struct migration_history *h, struct history_row *
             pairs[2 * count + 1] = entries[count].fingerprint;
         }
         migration_progress(h->m, "messages", done, total);
-        CLEANUP(cli_command_release)
-        Admin__MigrationResults *known = migration_batch_probe(h->batch, pairs, count);
-        for (size_t i = 0; known && i < count && h->m->exit_code == CLI_EXIT_OK; i++) {
+        const Admin__MigrationResults *known = migration_batch_probe(h->batch, pairs, count);
+        const size_t place_count = known ? MIN(known->n_places, count) : 0;
+        if (place_count > 0)
+            memcpy(places, known->places, place_count * sizeof(*places));
+        for (size_t i = 0; i < count && h->m->exit_code == CLI_EXIT_OK; i++) {
             const struct row_sort_entry *e = &entries[i];
-            if (e->places && i < known->n_places && (known->places[i] & e->places) == e->places)
+            if (e->places && i < place_count && (places[i] & e->places) == e->places)
                 migration_count(h->m, h->files[e->file].kind, 0, 1);
             else
-                history_send_row(h, row, e, known->n_places > 0);
+                history_send_row(h, row, e, place_count > 0);
         }
     }
     migration_batch_send(h->batch);
+    free(places);
     free(pairs);
     free(entries);
 }

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/cli/telephony/cli_ils.h"
 
-#include "base/util/cleanup.h"
 #include "presenced/admin/v1/ils_admin.rpc.h"
 #include "presenced/admin/v1/object.pb-c.h"
 
@@ -32,13 +31,11 @@ static void cli_ils_print(const Admin__IlsClusterList *list)
 static int cli_ils_status(struct cli_command *command)
 {
     const Admin__ListIlsClustersRequest request = ADMIN__LIST_ILS_CLUSTERS_REQUEST__INIT;
-    int exit_code = CLI_EXIT_OK;
-    CLEANUP(cli_command_release)
-    Admin__IlsClusterList *list = CLI_CALL_AS(Admin__IlsClusterList, command,
-                                              command->verb->data, &request.base, &exit_code);
+    Admin__IlsClusterList *list =
+        CLI_CALL_AS(Admin__IlsClusterList, command, command->verb->data, &request.base);
 
     if (!list)
-        return exit_code;
+        return command->exit_code;
     if (!cli_command_print(command, list))
         cli_ils_print(list);
     for (size_t i = 0; i < list->n_clusters; i++)
@@ -50,17 +47,15 @@ static int cli_ils_status(struct cli_command *command)
 static int cli_ils_remove(struct cli_command *command)
 {
     Admin__ObjectRequest request = ADMIN__OBJECT_REQUEST__INIT;
-    int exit_code = cli_command_confirm(command, "remove ILS cluster", command->args[0]);
+    const int exit_code = cli_command_confirm(command, "remove ILS cluster", command->args[0]);
 
     if (exit_code)
         return exit_code;
     request.name = UNCONST(command->args[0]);
-    CLEANUP(cli_command_release)
-    Admin__IlsClusterStatus *removed =
-        CLI_CALL(command, IlsClusterService_Remove, &request, &exit_code);
+    Admin__IlsClusterStatus *removed = CLI_CALL(command, IlsClusterService_Remove, &request);
     if (removed && !cli_command_print(command, removed))
         cli_output_line("ILS cluster %s removed", removed->cluster_id);
-    return exit_code;
+    return command->exit_code;
 }
 
 static const struct cli_verb ils_verbs[] = {

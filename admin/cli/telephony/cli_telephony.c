@@ -15,13 +15,11 @@
 static int cli_sync_telephony(struct cli_command *command)
 {
     Admin__ObjectRequest request = ADMIN__OBJECT_REQUEST__INIT;
-    int exit_code = CLI_EXIT_OK;
     request.name = UNCONST(command->args[0]);
-    CLEANUP(cli_command_release)
     Admin__TelephonyCluster *cluster =
-        CLI_CALL(command, TelephonyClusterService_Sync, &request, &exit_code);
+        CLI_CALL(command, TelephonyClusterService_Sync, &request);
     if (!cluster)
-        return exit_code;
+        return command->exit_code;
     if (!cli_command_print(command, cluster))
         (void)printf("telephony cluster %s: %s\n", cluster->name, cluster->notice);
     return cluster->reason[0] ? CLI_EXIT_DEGRADED : CLI_EXIT_OK;
@@ -73,16 +71,14 @@ static int cli_readdress_telephony(struct cli_command *command)
 static int cli_set_line_state(struct cli_command *command)
 {
     Admin__SetLineStateRequest request = ADMIN__SET_LINE_STATE_REQUEST__INIT;
-    int exit_code = CLI_EXIT_OK;
     request.name = UNCONST(command->args[0]);
     *(strcmp(command->verb->word, "dnd") == 0 ? &request.dnd : &request.state) =
         UNCONST(command->args[1]);
-    CLEANUP(cli_command_release)
-    Admin__Line *line = CLI_CALL(command, LineService_SetState, &request, &exit_code);
+    Admin__Line *line = CLI_CALL(command, LineService_SetState, &request);
     if (line && !cli_command_print(command, line))
         (void)printf("line %s is %s%s\n", line->name, line->state,
                      line->dnd ? ", with DND" : "");
-    return exit_code;
+    return command->exit_code;
 }
 
 static const struct cli_verb telephony_verbs[] = {

@@ -102,12 +102,10 @@ static int cli_bulk_write_pages(struct cli_command *command, void *request, FILE
     CLEANUP(arena_done) struct arena arena = {0};
     const struct rpc_signature *method = command->verb->data;
     char **token = object_value_at(request, "page_token");
-    int exit_code = CLI_EXIT_OK;
     do {
-        CLEANUP(cli_command_release)
-        void *page = cli_command_call(command, method, request, &exit_code);
+        void *page = cli_command_call(command, method, request);
         if (!page)
-            return exit_code;
+            return command->exit_code;
         (void)fputs(object_value_text(page, "csv", 0, NULL), file);
         *ret_rows += *(uint32_t *)object_value_at(page, "rows");
         *token =

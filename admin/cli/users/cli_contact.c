@@ -1,21 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/cli/users/cli_contact.h"
 
-#include "base/util/cleanup.h"
 #include "presenced/admin/v1/admin.rpc.h"
 
 /* Prints "USER between CONTACT end" on success. */
 static int contact_change(struct cli_command *command, const struct rpc_signature *method,
                           const ProtobufCMessage *request, const char *between, const char *end)
 {
-    int exit_code = CLI_EXIT_OK;
-    CLEANUP(cli_command_release)
     Admin__LinkRosterResponse *answer =
-        CLI_CALL_AS(Admin__LinkRosterResponse, command, method, request, &exit_code);
+        CLI_CALL_AS(Admin__LinkRosterResponse, command, method, request);
     if (answer && !cli_command_print(command, answer))
         cli_output_line("%s %s %s %s", answer->user[0] ? answer->user : command->args[0],
                         between, answer->contact[0] ? answer->contact : command->args[1], end);
-    return exit_code;
+    return command->exit_code;
 }
 
 int cli_contact_add(struct cli_command *command)

@@ -2,7 +2,6 @@
 #include "admin/cli/users/cli_contact_group.h"
 
 #include "admin/cli/core/cli_pages.h"
-#include "base/util/cleanup.h"
 #include "presenced/admin/v1/contact_group.rpc.h"
 
 static const struct cli_flag cli_contact_group_list_flags[] = {
@@ -64,13 +63,10 @@ static int cli_contact_group_add(struct cli_command *command)
     Admin__AddTeamContactGroupRequest request = ADMIN__ADD_TEAM_CONTACT_GROUP_REQUEST__INIT;
     request.team = UNCONST(command->args[0]);
     request.is_open = cli_command_flag(command, "open") != NULL;
-    int exit_code = CLI_EXIT_OK;
-    CLEANUP(cli_command_release)
-    Admin__ContactGroup *group =
-        CLI_CALL(command, ContactGroupService_AddTeam, &request, &exit_code);
+    Admin__ContactGroup *group = CLI_CALL(command, ContactGroupService_AddTeam, &request);
     if (group && !cli_command_print(command, group))
         cli_output_line("the team %s is in the contact lists of its users", group->name);
-    return exit_code;
+    return command->exit_code;
 }
 
 static int group_assign(struct cli_command *command, bool is_removed)
@@ -80,14 +76,11 @@ static int group_assign(struct cli_command *command, bool is_removed)
     request.user = UNCONST(command->args[1]);
     request.directory = group_flag(command, "directory");
     request.is_removed = is_removed;
-    int exit_code = CLI_EXIT_OK;
-    CLEANUP(cli_command_release)
-    Admin__ContactGroup *group =
-        CLI_CALL(command, ContactGroupService_Assign, &request, &exit_code);
+    Admin__ContactGroup *group = CLI_CALL(command, ContactGroupService_Assign, &request);
     if (group && !cli_command_print(command, group))
         cli_output_line("%s is %s the contact list of %s", group->name,
                         is_removed ? "no longer in" : "in", request.user);
-    return exit_code;
+    return command->exit_code;
 }
 
 static int cli_contact_group_assign(struct cli_command *command)
@@ -105,16 +98,14 @@ static int cli_contact_group_remove(struct cli_command *command)
     Admin__RemoveContactGroupRequest request = ADMIN__REMOVE_CONTACT_GROUP_REQUEST__INIT;
     request.name = UNCONST(command->args[0]);
     request.directory = group_flag(command, "directory");
-    int exit_code =
+    const int exit_code =
         cli_command_confirm(command, "remove from all contact lists the group", request.name);
     if (exit_code != 0)
         return exit_code;
-    CLEANUP(cli_command_release)
-    Admin__ContactGroup *group =
-        CLI_CALL(command, ContactGroupService_Remove, &request, &exit_code);
+    Admin__ContactGroup *group = CLI_CALL(command, ContactGroupService_Remove, &request);
     if (group && !cli_command_print(command, group))
         cli_output_line("contact group %s removed", group->name);
-    return exit_code;
+    return command->exit_code;
 }
 
 static const struct cli_verb contact_group_verbs[] = {

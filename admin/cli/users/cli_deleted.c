@@ -88,13 +88,10 @@ static int cli_deleted_list(struct cli_command *command)
     Admin__ListDeletionsRequest request = ADMIN__LIST_DELETIONS_REQUEST__INIT;
     request.search = deleted_flag(command, "search");
     const Admin__GetHiddenRequest count = ADMIN__GET_HIDDEN_REQUEST__INIT;
-    int exit_code = CLI_EXIT_OK;
-    CLEANUP(cli_command_release)
-    Admin__RetentionSize *expired =
-        CLI_CALL(command, RetentionService_GetHidden, &count, &exit_code);
+    Admin__RetentionSize *expired = CLI_CALL(command, RetentionService_GetHidden, &count);
     if (!expired)
-        return exit_code;
-    exit_code = cli_pages_print(
+        return command->exit_code;
+    const int exit_code = cli_pages_print(
         command, &(struct cli_pages){CLI_PAGES_METHOD(DeletionService_List, &request),
                                      .name = "deletions", .headers = headers,
                                      .header_count = COUNT_OF(headers), .extra_key = "expired",
@@ -112,16 +109,14 @@ static int cli_deleted_restore(struct cli_command *command)
     request.new_name = deleted_flag(command, "as");
     if (!deleted_read_id(command, &request.id))
         return CLI_EXIT_USAGE;
-    int exit_code = CLI_EXIT_OK;
-    CLEANUP(cli_command_release)
     Admin__RestoreDeletionResponse *answer =
-        CLI_CALL(command, DeletionService_Restore, &request, &exit_code);
+        CLI_CALL(command, DeletionService_Restore, &request);
     if (answer && answer->warning[0])
         cli_output_error(NULL, "warning: %s", answer->warning);
     if (answer && !cli_command_print(command, answer))
         cli_output_line("%s %s %s", request.kind, answer->name,
                         answer->is_repeated ? "was restored already" : "restored");
-    return exit_code;
+    return command->exit_code;
 }
 
 static int cli_deleted_erase(struct cli_command *command)
@@ -138,20 +133,18 @@ static int cli_deleted_erase(struct cli_command *command)
         request.kind = UNCONST(command->args[0]);
         request.name = UNCONST(command->args[1]);
     }
-    int exit_code =
+    const int exit_code =
         cli_command_confirm(command, "permanently erase", request.all ? "all" : request.name);
     if (exit_code != 0)
         return exit_code;
-    CLEANUP(cli_command_release)
-    Admin__EraseDeletionResponse *answer =
-        CLI_CALL(command, DeletionService_Erase, &request, &exit_code);
+    Admin__EraseDeletionResponse *answer = CLI_CALL(command, DeletionService_Erase, &request);
     if (!answer || cli_command_print(command, answer))
-        return exit_code;
+        return command->exit_code;
     if (request.all)
         cli_output_line("all that was waiting is being erased, except what is on hold");
     else
         cli_output_line("%s %s erased", request.kind, answer->name);
-    return exit_code;
+    return command->exit_code;
 }
 
 static const struct cli_verb deleted_verbs[] = {

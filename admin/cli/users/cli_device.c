@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/cli/users/cli_device.h"
 
-#include "base/util/cleanup.h"
 #include "base/util/macros.h"
 #include "presenced/admin/v1/device_password.rpc.h"
 
@@ -10,13 +9,10 @@ static int devices_run_list(struct cli_command *command)
     static const char *const headers[] = {"ID",      "LABEL",      "PROTOCOL", "STATE",
                                           "CREATED", "LAST LOGIN", "EXPIRES"};
     Admin__ListDevicePasswordsRequest request = ADMIN__LIST_DEVICE_PASSWORDS_REQUEST__INIT;
-    int exit_code = CLI_EXIT_OK;
     request.user = UNCONST(command->args[0]);
-    CLEANUP(cli_command_release)
-    Admin__DevicePasswordList *list =
-        CLI_CALL(command, DevicePasswordService_List, &request, &exit_code);
+    Admin__DevicePasswordList *list = CLI_CALL(command, DevicePasswordService_List, &request);
     if (!list || cli_command_print(command, list))
-        return exit_code;
+        return command->exit_code;
     struct cli_table *table = cli_output_table(headers, COUNT_OF(headers));
     for (size_t i = 0; i < list->n_device_passwords; i++) {
         const Admin__DevicePassword *d = list->device_passwords[i];
@@ -32,7 +28,7 @@ static int devices_run_list(struct cli_command *command)
         cli_output_row(table, cells);
     }
     cli_output_print(table);
-    return exit_code;
+    return command->exit_code;
 }
 
 static int devices_run_revoke(struct cli_command *command)
@@ -42,20 +38,19 @@ static int devices_run_revoke(struct cli_command *command)
     request.all = strcmp(command->args[1], "all") == 0;
     if (!request.all)
         request.id = UNCONST(command->args[1]);
-    int exit_code = cli_command_confirm(command, "revoke device passwords of", request.user);
+    const int exit_code =
+        cli_command_confirm(command, "revoke device passwords of", request.user);
     if (exit_code)
         return exit_code;
-    CLEANUP(cli_command_release)
-    Admin__DevicePasswordList *list =
-        CLI_CALL(command, DevicePasswordService_Revoke, &request, &exit_code);
+    Admin__DevicePasswordList *list = CLI_CALL(command, DevicePasswordService_Revoke, &request);
     if (!list || cli_command_print(command, list))
-        return exit_code;
+        return command->exit_code;
     for (size_t i = 0; i < list->n_device_passwords; i++)
         cli_output_line("revoked %s (%s)", list->device_passwords[i]->id,
                         list->device_passwords[i]->label);
     if (list->n_device_passwords == 0)
         cli_output_line("%s has no device passwords", list->user);
-    return exit_code;
+    return command->exit_code;
 }
 
 static const struct cli_verb devices_verbs[] = {

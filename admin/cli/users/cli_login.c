@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/cli/users/cli_login.h"
 
-#include "base/util/cleanup.h"
 #include "base/util/decimal.h"
 #include "presenced/admin/v1/person.rpc.h"
 
@@ -54,7 +53,6 @@ int cli_login_list(struct cli_command *command)
     const char *user = cli_command_flag(command, "user"),
                *address = cli_command_flag(command, "address");
     const char *limit = cli_command_flag(command, "limit");
-    int exit_code = CLI_EXIT_OK;
 
     if (limit && (decimal_u32(span_text(limit), &request.limit) < 0 || request.limit == 0)) {
         cli_output_error(NULL, "--limit must be a positive number");
@@ -63,10 +61,9 @@ int cli_login_list(struct cli_command *command)
     request.user = user ? UNCONST(user) : request.user;
     request.address = address ? UNCONST(address) : request.address;
     request.failed_only = cli_command_flag(command, "failed") != NULL;
-    CLEANUP(cli_command_release)
-    Admin__LoginList *list = CLI_CALL(command, LoginService_List, &request, &exit_code);
+    Admin__LoginList *list = CLI_CALL(command, LoginService_List, &request);
     if (!list || cli_command_print(command, list))
-        return exit_code;
+        return command->exit_code;
     cli_login_print(command, list, SIZE_MAX);
     if (list->has_more)
         cli_output_error("use --limit, --user or --address", "older logins are left out");
@@ -76,14 +73,11 @@ int cli_login_list(struct cli_command *command)
 int cli_login_unblock(struct cli_command *command)
 {
     Admin__UnblockLoginRequest request = ADMIN__UNBLOCK_LOGIN_REQUEST__INIT;
-    int exit_code = CLI_EXIT_OK;
 
     request.user = UNCONST(command->args[0]);
-    CLEANUP(cli_command_release)
-    Admin__UnblockLoginResponse *answer =
-        CLI_CALL(command, LoginService_Unblock, &request, &exit_code);
+    Admin__UnblockLoginResponse *answer = CLI_CALL(command, LoginService_Unblock, &request);
     if (!answer)
-        return exit_code;
+        return command->exit_code;
     if (!cli_command_print(command, answer)) {
         for (size_t i = 0; i < answer->n_lifted; i++)
             cli_output_line("%s is unblocked on %s for %s", answer->user,

@@ -173,23 +173,22 @@ static void person_print_entry(const person_details *p)
         cli_output_line("line        %s %s", p->lines[i]->number, p->lines[i]->state);
 }
 
-/* p: NULL from a node of an earlier release. */
-static void person_print(const Admin__User *user, const person_details *p)
+static void person_print(const person_details *p)
 {
+    const Admin__User *user = p->account;
     char time[CLI_OUTPUT_CELL];
 
     person_line("user", user->user);
-    person_line("state", p ? p->login->state : user->is_disabled ? "disabled" : "active");
-    person_line("login", p ? p->login->text : "");
-    person_line("next step", p ? p->login->hint : "");
-    if (p && p->entry->not_moved)
+    person_line("state", p->login->state);
+    person_line("login", p->login->text);
+    person_line("next step", p->login->hint);
+    if (p->entry->not_moved)
         person_line("migration", "not moved yet; messages to this user bounce");
     if (user->move[0])
         cli_output_line("move        waits for %s", user->move);
     person_line("name", user->name);
     person_line("role", user->role[0] ? user->role : "none");
-    if (p)
-        person_print_entry(p);
+    person_print_entry(p);
     person_line("created", cli_output_time(time, user->created_us));
     person_line("last seen", user->sessions       ? "now"
                              : user->last_seen_us ? cli_output_time(time, user->last_seen_us)
@@ -218,32 +217,17 @@ static void person_print_history(const struct cli_command *command, const person
                         command->format == CLI_WIDE ? SIZE_MAX : PERSON_LOGIN_ROWS);
 }
 
-/* Serves a node of an earlier release, and prints the error if the user cannot be read. */
-static int person_show_account(struct cli_command *command)
-{
-    Admin__GetUserRequest request = ADMIN__GET_USER_REQUEST__INIT;
-    int exit_code = CLI_EXIT_OK;
-
-    request.user = UNCONST(command->args[0]);
-    CLEANUP(cli_command_release)
-    Admin__User *user = CLI_CALL(command, UserService_Get, &request, &exit_code);
-    if (user && !cli_command_print(command, user))
-        person_print(user, NULL);
-    return exit_code;
-}
-
 int cli_person_show(struct cli_command *command)
 {
     Admin__GetPersonRequest request = ADMIN__GET_PERSON_REQUEST__INIT;
-    CLEANUP(cli_client_reply_done) struct cli_reply reply = {0};
     json_t *document = NULL;
 
     if (cli_command_flag(command, "entry"))
         return cli_object_show(command);
     request.user = UNCONST(command->args[0]);
-    const person_details *p = CLI_TRY(command->client, PersonService_Get, &request, &reply);
-    if (reply.status != RPC_STATUS_OK || !p->account || !p->entry || !p->login)
-        return person_show_account(command);
+    const person_details *p = CLI_CALL(command, PersonService_Get, &request);
+    if (!p)
+        return command->exit_code;
     if (command->format > CLI_WIDE) { /* the account's keys are at the top level */
         json_t *details = rpc_json_of(&p->base);
         document = rpc_json_of(&p->account->base);
@@ -251,7 +235,7 @@ int cli_person_show(struct cli_command *command)
         (void)json_object_update_missing(document, details);
         json_decref(details);
     } else {
-        person_print(p->account, p);
+        person_print(p);
     }
     for (size_t i = 0; i < COUNT_OF(person_parts); i++)
         person_add_part(command, &person_parts[i], p, document);

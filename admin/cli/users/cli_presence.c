@@ -13,14 +13,13 @@ static int cli_presence_show(struct cli_command *command)
     static const char *const headers[] = {"USER", "STATE", "NOTE"};
     Admin__BatchGetPresenceRequest request = ADMIN__BATCH_GET_PRESENCE_REQUEST__INIT;
     char *users[CLI_ARGS_MAX];
-    int exit_code = CLI_EXIT_OK;
 
     request.users = users;
     for (size_t i = 0; i < command->arg_count; i++)
         users[request.n_users++] = UNCONST(command->args[i]);
-    CLEANUP(cli_command_release)
     Admin__BatchGetPresenceResponse *answer =
-        CLI_CALL(command, PresenceService_BatchGet, &request, &exit_code);
+        CLI_CALL(command, PresenceService_BatchGet, &request);
+    int exit_code = command->exit_code;
     for (size_t i = 0; answer && i < answer->n_presences; i++)
         if (strcmp(answer->presences[i]->state, "not-found") == 0)
             exit_code = CLI_EXIT_REFUSED;
@@ -83,7 +82,6 @@ static int cli_presence_watch(struct cli_command *command)
     CLEANUP(strbuf_done) struct strbuf after = {0};
     const char *seconds = cli_command_flag(command, "seconds");
     char *kinds[CLI_ARGS_MAX], *users[CLI_GIVEN_MAX];
-    int exit_code = CLI_EXIT_OK;
 
     if (seconds && (decimal_u32(span_text(seconds), &request.seconds) < 0 ||
                     request.seconds == 0 || request.seconds > 60)) {
@@ -100,11 +98,9 @@ static int cli_presence_watch(struct cli_command *command)
             users[request.n_users++] = UNCONST(command->given[i].value);
     cli_client_set_reader(command->client, cli_presence_print_event, command);
     for (;;) {
-        CLEANUP(cli_command_release)
-        Admin__NamedEvent *last =
-            CLI_CALL(command, NamedEventService_Watch, &request, &exit_code);
+        Admin__NamedEvent *last = CLI_CALL(command, NamedEventService_Watch, &request);
         if (!last || seconds || ferror(stdout))
-            return exit_code;
+            return command->exit_code;
         strbuf_clear(&after);
         strbuf_add_text(&after, last->event_id);
         request.after = after.data;

@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "admin/cli/core/cli_pages.h"
-#include "base/util/cleanup.h"
 #include "presenced/admin/v1/admin.rpc.h"
 
 static void session_add_rows(struct cli_table *table, const void *page)
@@ -68,14 +67,11 @@ static int cli_session_end(struct cli_command *command)
     if (slash)
         request.resource = UNCONST(slash + 1);
     request.revoke = command->is_revoke;
-    int exit_code = CLI_EXIT_OK;
-    CLEANUP(cli_command_release)
-    Admin__EndSessionsResponse *answer =
-        CLI_CALL(command, SessionService_End, &request, &exit_code);
+    Admin__EndSessionsResponse *answer = CLI_CALL(command, SessionService_End, &request);
     if (answer && answer->warning[0])
         cli_output_error(NULL, "warning: %s", answer->warning);
     if (!answer || cli_command_print(command, answer))
-        return exit_code;
+        return command->exit_code;
     (void)printf("%llu sessions ended\n", (unsigned long long)answer->ended);
     return CLI_EXIT_OK;
 }

@@ -23,18 +23,16 @@ static int team_call(struct cli_command *command, const struct rpc_signature *me
                      const ProtobufCMessage *request)
 {
     CLEANUP(strbuf_done) struct strbuf groups = {0};
-    int exit_code = CLI_EXIT_OK;
-    CLEANUP(cli_command_release)
-    Admin__Team *team = CLI_CALL_AS(Admin__Team, command, method, request, &exit_code);
+    Admin__Team *team = CLI_CALL_AS(Admin__Team, command, method, request);
     if (team && team->warning[0])
         cli_output_error(NULL, "warning: %s", team->warning);
     if (!team || cli_command_print(command, team))
-        return exit_code;
+        return command->exit_code;
     (void)printf("%s: %u users, archive %s%s%s\n", team->team, team->users, team->archive,
                  team->role[0] ? ", role " : "", team->role);
     if (team->n_ldap_groups > 0)
         cli_output_line("linked LDAP groups: %s", team_groups(team, &groups));
-    return exit_code;
+    return command->exit_code;
 }
 
 static int team_change(struct cli_command *command, bool is_leaving)
@@ -155,20 +153,17 @@ static int cli_team_remove(struct cli_command *command)
         return refused;
     Admin__RemoveTeamRequest request = ADMIN__REMOVE_TEAM_REQUEST__INIT;
     request.team = UNCONST(name);
-    int exit_code = CLI_EXIT_OK;
-    CLEANUP(cli_command_release)
-    Admin__RemoveTeamResponse *answer =
-        CLI_CALL(command, TeamService_Remove, &request, &exit_code);
+    Admin__RemoveTeamResponse *answer = CLI_CALL(command, TeamService_Remove, &request);
     if (answer && answer->warning[0])
         cli_output_error(NULL, "warning: %s", answer->warning);
     if (!answer || cli_command_print(command, answer))
-        return exit_code;
+        return command->exit_code;
     (void)printf("team %s removed\n", name);
     for (size_t i = 0; i < answer->n_rooms; i++)
         cli_output_line("room %s remains, but the team no longer makes its users members",
                         answer->rooms[i]);
     cli_grace_print(answer->grace_days, "team", name);
-    return exit_code;
+    return command->exit_code;
 }
 
 /* ---- The verbs --------------------------------------------------------------------------- */

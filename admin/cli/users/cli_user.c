@@ -13,7 +13,6 @@
 #include "admin/cli/users/cli_contact.h"
 #include "admin/cli/users/cli_person.h"
 #include "admin/cli/users/cli_xep0227.h"
-#include "base/util/cleanup.h"
 #include "presenced/admin/v1/admin.rpc.h"
 #include "presenced/admin/v1/directory.rpc.h"
 #include "proto/rpc/object/kinds_directory.h"
@@ -27,7 +26,7 @@ static int user_change(struct cli_command *command, const struct rpc_signature *
                        bool is_new)
 {
     char password[CLI_PASSWORD_SIZE] = "";
-    int exit_code = cli_command_password(command, command->args[0], password);
+    const int exit_code = cli_command_password(command, command->args[0], password);
     if (exit_code != 0) {
         explicit_bzero(password, sizeof(password));
         return exit_code;
@@ -36,14 +35,13 @@ static int user_change(struct cli_command *command, const struct rpc_signature *
     Admin__SetPasswordRequest set = ADMIN__SET_PASSWORD_REQUEST__INIT;
     create.user = set.user = UNCONST(command->args[0]);
     create.password = set.password = password;
-    CLEANUP(cli_command_release)
-    Admin__User *user = CLI_CALL_AS(Admin__User, command, method,
-                                    is_new ? &create.base : &set.base, &exit_code);
+    Admin__User *user =
+        CLI_CALL_AS(Admin__User, command, method, is_new ? &create.base : &set.base);
     explicit_bzero(password, sizeof(password));
     if (user && user->warning[0])
         cli_output_error(NULL, "warning: %s", user->warning);
     if (!user || cli_command_print(command, user))
-        return exit_code;
+        return command->exit_code;
     (void)printf(is_new ? "user %s added\n" : "password of %s changed\n", user->user);
     return CLI_EXIT_OK;
 }
@@ -143,21 +141,6 @@ static void user_rows(struct cli_table *table, const void *answer)
     }
 }
 
-/* A node of an earlier release would ignore the filters and the order. Returns an exit code. */
-static int user_check_filters(struct cli_command *command)
-{
-    Admin__ListUsersRequest request = ADMIN__LIST_USERS_REQUEST__INIT;
-    int exit_code = CLI_EXIT_OK;
-
-    request.page_size = 1;
-    CLEANUP(cli_command_release)
-    Admin__ListUsersResponse *page = CLI_CALL(command, UserService_List, &request, &exit_code);
-    if (!page || page->total >= page->n_users)
-        return exit_code;
-    cli_output_error("upgrade the node", "this node cannot search, filter or sort users");
-    return CLI_EXIT_REFUSED;
-}
-
 static int cli_user_list(struct cli_command *command)
 {
     static const char *const headers[] = {"USER",       "STATE", ">CONTACTS", ">WAITING",
@@ -169,11 +152,6 @@ static int cli_user_list(struct cli_command *command)
         cli_output_error(NULL, "--entry takes a search text, but no other option");
         return CLI_EXIT_USAGE;
     }
-    const bool is_filtered = command->arg_count > 0 ||
-                             (command->given_count > 0 && !cli_command_flag(command, "entry"));
-    const int refused = is_filtered ? user_check_filters(command) : CLI_EXIT_OK;
-    if (refused != CLI_EXIT_OK)
-        return refused;
     if (cli_command_flag(command, "entry"))
         return cli_object_list(command);
     request.page_size = PAGE_SIZE;
@@ -200,7 +178,6 @@ static int cli_user_rename(struct cli_command *command)
     Admin__EndUserRequest request = ADMIN__END_USER_REQUEST__INIT;
     const char *id = cli_command_flag(command, "user-id");
     char *fields[] = {UNCONST("address"), UNCONST("name")};
-    int exit_code = CLI_EXIT_OK;
 
     user.address = UNCONST(command->args[1]);
     user.name = id ? UNCONST(id) : user.name;
@@ -208,10 +185,9 @@ static int cli_user_rename(struct cli_command *command)
     request.object = &user;
     request.fields = fields;
     request.n_fields = id ? 2 : 1;
-    CLEANUP(cli_command_release)
-    Admin__EndUser *answer = CLI_CALL(command, EndUserService_Update, &request, &exit_code);
+    Admin__EndUser *answer = CLI_CALL(command, EndUserService_Update, &request);
     if (!answer || cli_command_print(command, answer))
-        return exit_code;
+        return command->exit_code;
     if (answer->notice[0])
         (void)printf("%s\n", answer->notice);
     else
@@ -232,14 +208,11 @@ static int cli_user_remove(struct cli_command *command)
     Admin__RemoveUserRequest request = ADMIN__REMOVE_USER_REQUEST__INIT;
     request.erase = cli_command_flag(command, "erase") != NULL;
     request.user = UNCONST(command->args[0]);
-    int exit_code = CLI_EXIT_OK;
-    CLEANUP(cli_command_release)
-    Admin__RemoveUserResponse *answer =
-        CLI_CALL(command, UserService_Remove, &request, &exit_code);
+    Admin__RemoveUserResponse *answer = CLI_CALL(command, UserService_Remove, &request);
     if (answer && answer->warning[0])
         cli_output_error(NULL, "warning: %s", answer->warning);
     if (!answer || cli_command_print(command, answer))
-        return exit_code;
+        return command->exit_code;
     (void)printf("user %s removed, %llu sessions ended\n",
                  answer->user[0] ? answer->user : command->args[0],
                  (unsigned long long)answer->sessions_ended);
@@ -256,14 +229,12 @@ static int cli_user_remove(struct cli_command *command)
 static int user_alter(struct cli_command *command, const struct rpc_signature *method,
                       const ProtobufCMessage *request, const char *sentence)
 {
-    int exit_code = CLI_EXIT_OK;
-    CLEANUP(cli_command_release)
-    Admin__User *user = CLI_CALL_AS(Admin__User, command, method, request, &exit_code);
+    Admin__User *user = CLI_CALL_AS(Admin__User, command, method, request);
     if (user && !cli_command_print(command, user))
         (void)printf("%s: %s\n", user->user, sentence);
     if (user && user->warning[0])
         cli_output_error(NULL, "warning: %s", user->warning);
-    return exit_code;
+    return command->exit_code;
 }
 
 static int user_switch(struct cli_command *command, bool is_disabled)
@@ -319,11 +290,9 @@ static int cli_user_roster(struct cli_command *command)
 static int cli_user_count(struct cli_command *command)
 {
     Admin__CountUsersRequest request = ADMIN__COUNT_USERS_REQUEST__INIT;
-    int exit_code = CLI_EXIT_OK;
-    CLEANUP(cli_command_release)
-    Admin__UserCounts *counts = CLI_CALL(command, UserService_Count, &request, &exit_code);
+    Admin__UserCounts *counts = CLI_CALL(command, UserService_Count, &request);
     if (!counts || cli_command_print(command, counts))
-        return exit_code;
+        return command->exit_code;
     (void)printf("registered  %llu\ndisabled    %llu\nonline      %llu\nactive      %llu\n",
                  (unsigned long long)counts->registered, (unsigned long long)counts->disabled,
                  (unsigned long long)counts->online, (unsigned long long)counts->active);

@@ -19,7 +19,6 @@ struct xep0227_file_export {
     FILE *file;
     bool is_archive_only;
     size_t count;
-    int exit_code;
     struct strbuf host; /* the domain of the open <host> */
 };
 
@@ -54,9 +53,7 @@ static void xep0227_file_export_user(struct xep0227_file_export *e, const char *
         request.user = UNCONST(user);
         request.cursor = cursor.data;
         request.is_archive_only = e->is_archive_only;
-        CLEANUP(cli_command_release)
-        Admin__ExportUserResponse *piece =
-            CLI_CALL(e->command, UserService_Export, &request, &e->exit_code);
+        Admin__ExportUserResponse *piece = CLI_CALL(e->command, UserService_Export, &request);
         if (!piece)
             return;
         (void)fwrite(piece->xml.data, 1, piece->xml.len, e->file);
@@ -71,8 +68,7 @@ static void xep0227_file_export_room(struct xep0227_file_export *e, const char *
 {
     Admin__GetRoomRequest request = ADMIN__GET_ROOM_REQUEST__INIT;
     request.room = UNCONST(name);
-    CLEANUP(cli_command_release)
-    Admin__Room *room = CLI_CALL(e->command, RoomService_Get, &request, &e->exit_code);
+    Admin__Room *room = CLI_CALL(e->command, RoomService_Get, &request);
     if (room)
         xep0227_file_export_user(e, room->room);
 }
@@ -88,8 +84,7 @@ static void xep0227_file_export_named(struct xep0227_file_export *e, const char 
     }
     Admin__GetUserRequest request = ADMIN__GET_USER_REQUEST__INIT;
     request.user = UNCONST(name);
-    CLEANUP(cli_command_release)
-    Admin__User *user = CLI_CALL(e->command, UserService_Get, &request, &e->exit_code);
+    Admin__User *user = CLI_CALL(e->command, UserService_Get, &request);
     if (user)
         xep0227_file_export_user(e, user->user);
 }
@@ -106,10 +101,9 @@ static void xep0227_file_export_domain(struct xep0227_file_export *e, struct spa
         Admin__ListUsersRequest request = ADMIN__LIST_USERS_REQUEST__INIT;
         request.page_size = XEP0227_FILE_PAGE;
         request.page_token = token.data;
-        CLEANUP(cli_command_release)
-        Admin__ListUsersResponse *page =
-            CLI_CALL(e->command, UserService_List, &request, &e->exit_code);
-        for (size_t i = 0; page && i < page->n_users && e->exit_code == CLI_EXIT_OK; i++) {
+        Admin__ListUsersResponse *page = CLI_CALL(e->command, UserService_List, &request);
+        for (size_t i = 0; page && i < page->n_users && e->command->exit_code == CLI_EXIT_OK;
+             i++) {
             const struct span other = xep0227_file_domain_of(page->users[i]->user);
             if (span_equal(other, domain)) {
                 xep0227_file_export_user(e, page->users[i]->user);
@@ -121,7 +115,7 @@ static void xep0227_file_export_domain(struct xep0227_file_export *e, struct spa
         }
         strbuf_clear(&token);
         strbuf_add_text(&token, page ? page->next_page_token : "");
-    } while (token.size > 0 && e->exit_code == CLI_EXIT_OK);
+    } while (token.size > 0 && e->command->exit_code == CLI_EXIT_OK);
 }
 
 /* One <host> for each domain, the default one first. */
@@ -129,7 +123,7 @@ static void xep0227_file_export_all(struct xep0227_file_export *e, struct span o
 {
     CLEANUP(strbuf_done) struct strbuf domain = {0}, next = {0};
     xep0227_file_export_domain(e, own, own, SPAN(""), &next);
-    while (next.size > 0 && e->exit_code == CLI_EXIT_OK) {
+    while (next.size > 0 && e->command->exit_code == CLI_EXIT_OK) {
         strbuf_clear(&domain);
         strbuf_add(&domain, strbuf_span(&next));
         xep0227_file_export_domain(e, strbuf_span(&domain), own, strbuf_span(&domain), &next);
@@ -140,9 +134,7 @@ static void xep0227_file_export_all(struct xep0227_file_export *e, struct span o
 static void xep0227_file_domain(struct xep0227_file_export *e, struct strbuf *out)
 {
     Admin__GetClusterStatusRequest request = ADMIN__GET_CLUSTER_STATUS_REQUEST__INIT;
-    CLEANUP(cli_command_release)
-    Admin__ClusterStatus *status =
-        CLI_CALL(e->command, ClusterService_GetStatus, &request, &e->exit_code);
+    Admin__ClusterStatus *status = CLI_CALL(e->command, ClusterService_GetStatus, &request);
     strbuf_add_text(out, status ? status->domain : "");
 }
 
@@ -166,25 +158,25 @@ static int xep0227_file_export(struct cli_command *command, bool is_archive_only
                 "'>",
                 e.file);
     xep0227_file_open_host(&e, strbuf_span(&domain));
-    for (size_t i = 1; i < command->arg_count && e.exit_code == CLI_EXIT_OK; i++)
+    for (size_t i = 1; i < command->arg_count && command->exit_code == CLI_EXIT_OK; i++)
         xep0227_file_export_named(&e, command->args[i], strbuf_span(&domain));
-    if (command->arg_count == 1 && e.exit_code == CLI_EXIT_OK)
+    if (command->arg_count == 1 && command->exit_code == CLI_EXIT_OK)
         xep0227_file_export_all(&e, strbuf_span(&domain));
     strbuf_done(&e.host);
     (void)fputs("</host></server-data>\n", e.file);
     const bool is_cut = ferror(e.file);
-    if ((fclose(e.file) != 0 || is_cut) && e.exit_code == CLI_EXIT_OK) {
+    if ((fclose(e.file) != 0 || is_cut) && command->exit_code == CLI_EXIT_OK) {
         cli_output_error(NULL, "%s: %s", path, strerror(errno));
         return CLI_EXIT_REFUSED;
     }
-    if (e.exit_code != CLI_EXIT_OK || is_output)
-        return e.exit_code;
+    if (command->exit_code != CLI_EXIT_OK || is_output)
+        return command->exit_code;
     if (command->format == CLI_JSON || command->format == CLI_YAML)
         cli_output_json(json_pack("{s:I}", "users", (json_int_t)e.count), command->format);
     else
         (void)printf("%zu %s written to %s\n", e.count, is_archive_only ? "archives" : "users",
                      path);
-    return e.exit_code;
+    return command->exit_code;
 }
 
 int cli_xep0227_export(struct cli_command *command)
