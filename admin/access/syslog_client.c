@@ -4,9 +4,9 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <openssl/err.h>
-#include <openssl/x509v3.h>
 #include <poll.h>
 
+#include "base/net/blocking_client.h"
 #include "base/net/tls_context.h"
 #include "base/util/cleanup.h"
 #include "base/util/mem.h"
@@ -57,14 +57,8 @@ SSL *syslog_client_new(const Admin__AuditSyslog *config, struct strbuf *why)
     if (!config->ca_certificate[0])
         (void)SSL_CTX_set_default_verify_paths(ctx);
     if (tls_pem_load(&pem, true, ctx, why) == 0)
-        ssl = SSL_new(ctx);
+        ssl = blocking_client_tls(ctx, config->host);
     SSL_CTX_free(ctx);
-    if (ssl && config->host[0] &&
-        X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(ssl), config->host) != 1) {
-        (void)SSL_set_tlsext_host_name(ssl, config->host);
-        if (SSL_set1_host(ssl, config->host) != 1)
-            abort(); /* out of memory */
-    }
     ERR_clear_error();
     return ssl;
 }
@@ -94,7 +88,7 @@ bool syslog_client_send(SSL *ssl, int fd, struct span frames, struct strbuf *why
 
     ERR_clear_error();
     errno = 0;
-    if (fcntl(fd, F_SETFL, 0) < 0 || SSL_set_fd(ssl, fd) != 1 || SSL_connect(ssl) != 1)
+    if (fcntl(fd, F_SETFL, 0) < 0 || blocking_client_handshake(ssl, fd, UINT64_MAX) < 0)
         return client_fail(ssl, "TLS handshake", why);
     if (SSL_write_ex(ssl, frames.ptr, frames.size, &written) != 1)
         return client_fail(ssl, "sending", why);

@@ -4,7 +4,6 @@
 #include <errno.h>
 #include <netdb.h>
 #include <openssl/err.h>
-#include <openssl/ssl.h>
 #include <openssl/x509v3.h>
 #include <poll.h>
 #include <stdio.h>
@@ -12,10 +11,10 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "base/net/blocking_client.h"
 #include "base/sys/entropy.h"
 #include "base/sys/monoclock.h"
 #include "base/util/err.h"
-#include "base/util/macros.h"
 
 enum {
     REACH_STUN_SIZE = 20,
@@ -24,21 +23,21 @@ enum {
     REACH_STUN_TRIES = 3
 };
 
-/* Returns a socket whose connection may still be in progress, or -errno. */
-static int reach_open(const char *address, uint16_t port, int type)
+/* Returns a connected socket, or -errno. */
+static int reach_open_udp(const char *address, uint16_t port)
 {
     const struct addrinfo hints = {.ai_flags = AI_NUMERICHOST | AI_NUMERICSERV,
-                                   .ai_socktype = type};
+                                   .ai_socktype = SOCK_DGRAM};
     struct addrinfo *where = NULL;
     char service[8];
 
     (void)snprintf(service, sizeof(service), "%u", port);
     if (getaddrinfo(address, service, &hints, &where) != 0)
         return -EINVAL;
-    int rc = socket(where->ai_family, type | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    int rc = socket(where->ai_family, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     if (rc < 0) {
         rc = -errno;
-    } else if (connect(rc, where->ai_addr, where->ai_addrlen) != 0 && errno != EINPROGRESS) {
+    } else if (connect(rc, where->ai_addr, where->ai_addrlen) != 0) {
         const int error = errno;
         (void)close(rc);
         rc = -error;
@@ -47,20 +46,11 @@ static int reach_open(const char *address, uint16_t port, int type)
     return rc;
 }
 
-int reach_connect(const char *address, uint16_t port, int wait_ms)
+static int reach_connect(const char *address, uint16_t port, int wait_ms)
 {
-    struct pollfd wait = {.fd = reach_open(address, port, SOCK_STREAM), .events = POLLOUT};
-    int error = ETIMEDOUT;
-    socklen_t size = sizeof(error);
-
-    if (wait.fd < 0)
-        return wait.fd;
-    if (poll(&wait, 1, wait_ms) == 1)
-        (void)getsockopt(wait.fd, SOL_SOCKET, SO_ERROR, &error, &size);
-    if (error == 0)
-        return wait.fd;
-    (void)close(wait.fd);
-    return -error;
+    const int fd = blocking_client_connect(&(struct blocking_client_target){
+        .host = address, .port = port, .wait_ms = (uint32_t)wait_ms});
+    return fd == ERR_NOT_FOUND ? -EINVAL : fd;
 }
 
 int reach_tcp(const char *address, uint16_t port, int wait_ms)
@@ -72,21 +62,6 @@ int reach_tcp(const char *address, uint16_t port, int wait_ms)
     return 0;
 }
 
-static int reach_handshake(SSL *tls, int fd, uint64_t deadline_ms)
-{
-    for (int rc = SSL_connect(tls); rc != 1; rc = SSL_connect(tls)) {
-        const int error = SSL_get_error(tls, rc);
-        const uint64_t now_ms = monoclock_ms();
-        struct pollfd wait = {.fd = fd,
-                              .events = error == SSL_ERROR_WANT_READ ? POLLIN : POLLOUT};
-        if (error != SSL_ERROR_WANT_READ && error != SSL_ERROR_WANT_WRITE)
-            return ERR_TLS;
-        if (now_ms >= deadline_ms || poll(&wait, 1, (int)(deadline_ms - now_ms)) == 0)
-            return -ETIMEDOUT;
-    }
-    return 0;
-}
-
 int reach_tls(const char *address, uint16_t port, const char *host, int wait_ms)
 {
     const uint64_t deadline_ms = monoclock_ms() + (uint64_t)wait_ms;
@@ -95,11 +70,8 @@ int reach_tls(const char *address, uint16_t port, const char *host, int wait_ms)
     if (fd < 0)
         return fd;
     SSL_CTX *context = SSL_CTX_new(TLS_client_method());
-    SSL *tls = context ? SSL_new(context) : NULL;
-    int rc = tls && SSL_set_fd(tls, fd) == 1 &&
-                     (!is_name || SSL_set_tlsext_host_name(tls, UNCONST(host)) == 1)
-                 ? reach_handshake(tls, fd, deadline_ms)
-                 : ERR_TLS;
+    SSL *tls = context ? blocking_client_tls(context, host) : NULL;
+    int rc = tls ? blocking_client_handshake(tls, fd, deadline_ms) : ERR_TLS;
     X509 *leaf = rc == 0 ? SSL_get0_peer_certificate(tls) : NULL;
     if (rc == 0 &&
         (!leaf ||
@@ -119,7 +91,7 @@ int reach_stun(const char *address, uint16_t port, int wait_ms)
 {
     uint8_t request[REACH_STUN_SIZE] = {0x00, 0x01, 0, 0, 0x21, 0x12, 0xa4, 0x42};
     uint8_t response[REACH_STUN_SIZE];
-    struct pollfd wait = {.fd = reach_open(address, port, SOCK_DGRAM), .events = POLLIN};
+    struct pollfd wait = {.fd = reach_open_udp(address, port), .events = POLLIN};
     int rc = -ETIMEDOUT;
 
     if (wait.fd < 0)

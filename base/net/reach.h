@@ -5,10 +5,7 @@
 
 #include <stdint.h>
 
-/* address: an IP literal. Returns a connected, non-blocking socket, or -errno. */
-int reach_connect(const char *address, uint16_t port, int wait_ms);
-
-/* Connects and closes. Returns 0 or -errno. */
+/* Connects and closes. address: an IP literal. Returns 0 or -errno. */
 int reach_tcp(const char *address, uint16_t port, int wait_ms);
 
 /* Does a TLS handshake for a host, and looks at the server's certificate, but not at its

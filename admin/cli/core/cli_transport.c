@@ -1,18 +1,19 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/cli/core/cli_transport.h"
 
-#include <arpa/inet.h>
 #include <errno.h>
-#include <netdb.h>
+#include <fcntl.h>
 #include <openssl/err.h>
-#include <openssl/ssl.h>
-#include <openssl/x509v3.h>
 #include <poll.h>
 #include <stdio.h>
 #include <sys/socket.h>
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "base/net/blocking_client.h"
+#include "base/sys/monoclock.h"
+#include "base/util/decimal.h"
+#include "base/util/err.h"
 #include "base/util/mem.h"
 
 enum { AUTHORITY_SIZE = 300 };
@@ -89,44 +90,38 @@ void cli_transport_split(const char *node, const char *port,
     (void)snprintf(ret_place->port, sizeof(ret_place->port), "%s", port);
 }
 
+/* Makes reads and writes block, with a time limit. */
 static void transport_set_timeout(int fd, uint32_t timeout_ms)
 {
     const struct timeval wait = {.tv_sec = timeout_ms / 1000,
                                  .tv_usec = (suseconds_t)(timeout_ms % 1000) * 1000};
+    (void)fcntl(fd, F_SETFL, 0);
     (void)setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &wait, sizeof(wait));
     (void)setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &wait, sizeof(wait));
 }
 
-static int transport_open_tcp(struct cli_transport *t, uint32_t timeout_ms, struct strbuf *why,
-                              struct strbuf *hint)
+static int transport_open_tcp(struct cli_transport *t, struct strbuf *why, struct strbuf *hint)
 {
-    const struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_family = AF_UNSPEC};
-    struct addrinfo *addresses = NULL;
-    const int found = getaddrinfo(t->place.host, t->place.port, &hints, &addresses);
-    if (found != 0) {
-        strbuf_printf(why, "cannot resolve %s: %s", t->place.host, gai_strerror(found));
+    uint32_t port = 0;
+    if (decimal_u32(span_text(t->place.port), &port) < 0 || port > UINT16_MAX) {
+        strbuf_printf(why, "the port of %s is not a number up to 65535", t->authority);
         return -1;
     }
-    int error = EHOSTUNREACH;
-    for (const struct addrinfo *a = addresses; a && t->fd < 0; a = a->ai_next) {
-        const int fd = socket(a->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
-        if (fd < 0)
-            continue;
-        transport_set_timeout(fd, timeout_ms); /* connect() honours SO_SNDTIMEO */
-        if (connect(fd, a->ai_addr, a->ai_addrlen) == 0) {
-            t->fd = fd;
-        } else {
-            error = errno == EINPROGRESS ? ETIMEDOUT : errno;
-            (void)close(fd);
-        }
+    struct blocking_client_target target = {
+        .host = t->place.host, .port = (uint16_t)port, .wait_ms = t->timeout_ms};
+    const int fd = blocking_client_connect(&target);
+    if (fd == ERR_NOT_FOUND) {
+        strbuf_printf(why, "cannot resolve %s: %s", t->place.host, target.lookup_error);
+        return -1;
     }
-    freeaddrinfo(addresses);
-    if (t->fd >= 0)
-        return 0;
-    strbuf_printf(why, "cannot reach the node at %s: %s", t->authority, strerror(error));
-    strbuf_add_text(hint,
-                    "is presenced running there, with its admin listener on this address?");
-    return -1;
+    if (fd < 0) {
+        strbuf_printf(why, "cannot reach the node at %s: %s", t->authority, strerror(-fd));
+        strbuf_add_text(hint,
+                        "is presenced running there, with its admin listener on this address?");
+        return -1;
+    }
+    t->fd = fd;
+    return 0;
 }
 
 static int transport_fail_tls(struct cli_transport *t, struct strbuf *why, struct strbuf *hint,
@@ -151,13 +146,8 @@ static int transport_configure_tls(struct cli_transport *t, const struct cli_end
                                    struct strbuf *why, struct strbuf *hint)
 {
     static const unsigned char alpn[] = {2, 'h', '2'};
-    t->ctx = SSL_CTX_new(TLS_client_method());
+    t->ctx = blocking_client_context(where->ca);
     if (!t->ctx)
-        return transport_fail_tls(t, why, hint, "TLS");
-    (void)SSL_CTX_set_min_proto_version(t->ctx, TLS1_2_VERSION);
-    SSL_CTX_set_verify(t->ctx, SSL_VERIFY_PEER, NULL);
-    if ((where->ca ? SSL_CTX_load_verify_locations(t->ctx, where->ca, NULL)
-                   : SSL_CTX_set_default_verify_paths(t->ctx)) != 1)
         return transport_fail_tls(t, why, hint, "the CA file cannot be read");
     if (where->cert && SSL_CTX_use_certificate_chain_file(t->ctx, where->cert) != 1)
         return transport_fail_tls(t, why, hint, "the certificate file cannot be read");
@@ -172,19 +162,13 @@ static int transport_configure_tls(struct cli_transport *t, const struct cli_end
 
 static int transport_start_tls(struct cli_transport *t, struct strbuf *why, struct strbuf *hint)
 {
-    ERR_clear_error(); /* of an earlier connection */
-    t->ssl = SSL_new(t->ctx);
-    uint8_t bytes[16];
-    const bool is_ip = inet_pton(AF_INET, t->place.host, bytes) == 1 ||
-                       inet_pton(AF_INET6, t->place.host, bytes) == 1;
-    if (is_ip)
-        (void)X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(t->ssl), t->place.host);
-    else {
-        (void)SSL_set1_host(t->ssl, t->place.host);
-        (void)SSL_set_tlsext_host_name(t->ssl, t->place.host);
+    t->ssl = blocking_client_tls(t->ctx, t->place.host);
+    const int rc = blocking_client_handshake(t->ssl, t->fd, monoclock_ms() + t->timeout_ms);
+    if (rc == -ETIMEDOUT) {
+        strbuf_add_text(why, "the TLS handshake failed: no response in time");
+        return -1;
     }
-    (void)SSL_set_fd(t->ssl, t->fd);
-    if (SSL_connect(t->ssl) != 1)
+    if (rc < 0)
         return transport_fail_tls(t, why, hint, "the TLS handshake failed");
     const unsigned char *chosen = NULL;
     unsigned size = 0;
@@ -201,7 +185,7 @@ int cli_transport_reconnect(struct cli_transport *t, struct strbuf *why, struct 
 {
     transport_close(t);
     int rc = t->socket ? transport_open_socket(t, t->socket, why, hint)
-                       : transport_open_tcp(t, t->timeout_ms, why, hint);
+                       : transport_open_tcp(t, why, hint);
     if (rc == 0 && !t->socket)
         rc = transport_start_tls(t, why, hint);
     if (rc == 0)

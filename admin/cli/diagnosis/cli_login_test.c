@@ -5,6 +5,7 @@
 #include <stdarg.h>
 
 #include "admin/cli/diagnosis/client_xmpp.h"
+#include "base/net/blocking_client.h"
 #include "base/net/dns_lookup.h"
 #include "base/net/uds_srv_check.h"
 #include "base/sys/entropy.h"
@@ -49,7 +50,7 @@ struct walk {
     size_t step; /* in walk_steps */
     const char *title;
     const char *user, *password, *token; /* token NULL: the password is used */
-    const char *authorization;           /* the header line for UDS */
+    const char *authorization;           /* the header for UDS */
     struct walk_servers uds, im, xmpp;
     struct dns_lookup_services records; /* of the first servers in uds */
     size_t asked_count;                 /* of uds */
@@ -174,11 +175,11 @@ static const char *walk_url(struct walk *w, const char *server, const char *path
     return walk_keep(w, &url);
 }
 
-static enum walk_outcome walk_request(struct walk *w, const char *url, const char *headers,
+static enum walk_outcome walk_request(struct walk *w, const char *url, const char *header,
                                       const char *body)
 {
     const char *error = NULL;
-    if (!client_conn_request(&w->conn, url, headers, body, &w->arena, &w->reply))
+    if (!client_conn_request(&w->conn, url, header, body, &w->arena, &w->reply))
         return WALK_SILENT;
     if (xml_document_parse(w->reply.body, &w->arena, &w->xml, &error) < 0)
         w->xml = NULL;
@@ -193,9 +194,9 @@ static enum walk_outcome walk_request(struct walk *w, const char *url, const cha
 }
 
 /* For a URL without an alternative. */
-static bool walk_fetch(struct walk *w, const char *url, const char *headers, const char *body)
+static bool walk_fetch(struct walk *w, const char *url, const char *header, const char *body)
 {
-    return walk_request(w, url, headers, body) == WALK_DONE ||
+    return walk_request(w, url, header, body) == WALK_DONE ||
            walk_report(w, "failed",
                        walk_text(w, "%.*s: %s", (int)strcspn(url, "?"), url, w->conn.error));
 }
@@ -266,7 +267,7 @@ static enum walk_outcome walk_ask_home(struct walk *w, const char *server)
     const char *path =
         walk_text(w, "/cucm-uds/clusterUser?%s=%s", strchr(w->user, '@') ? "email" : "username",
                   walk_encode(w, http_params_encode, w->user));
-    const enum walk_outcome outcome = walk_request(w, walk_url(w, server, path), "", NULL);
+    const enum walk_outcome outcome = walk_request(w, walk_url(w, server, path), NULL, NULL);
     const bool is_from_dns = w->asked_count++ < w->records.count;
     struct url_place place;
 
@@ -328,11 +329,11 @@ static bool walk_authorize(struct walk *w)
     struct span code, echo;
 
     w->authorization =
-        walk_text(w, "Authorization: Basic %s\r\n",
+        walk_text(w, "Authorization: Basic %s",
                   walk_encode(w, base64_encode, walk_text(w, "%s:%s", w->user, w->password)));
     if (!id)
         return walk_report(w, "skipped", "skipped: without --client-id, the password is used");
-    if (!walk_fetch(w, walk_url(w, w->home, "/.well-known/oauth-authorization-server"), "",
+    if (!walk_fetch(w, walk_url(w, w->home, "/.well-known/oauth-authorization-server"), NULL,
                     NULL))
         return false;
     const char *token_url = walk_member(w, "token_endpoint");
@@ -357,14 +358,14 @@ static bool walk_authorize(struct walk *w)
             walk_text(w,
                       "no authorization code (single sign-on needs a browser): HTTP %u %.200s",
                       w->reply.status, location.ptr));
-    if (!walk_fetch(w, token_url, "Content-Type: application/x-www-form-urlencoded\r\n",
+    if (!walk_fetch(w, token_url, "Content-Type: application/x-www-form-urlencoded",
                     walk_text(w, "%s&grant_type=authorization_code&code=%s&code_verifier=%s",
                               client, walk_encode(w, http_params_encode, code.ptr), verifier)))
         return false;
     w->token = walk_member(w, "access_token");
     if (!w->token[0] || strpbrk(w->token, "\r\n"))
         return walk_report(w, "failed", "the token endpoint gave no access token");
-    w->authorization = walk_text(w, "Authorization: Bearer %s\r\n", w->token);
+    w->authorization = walk_text(w, "Authorization: Bearer %s", w->token);
     return walk_report(
         w, "ok",
         walk_text(w, "code grant with PKCE at %s: an access token%s", w->home,
@@ -410,8 +411,7 @@ static enum walk_outcome walk_soap(struct walk *w, const char *server, const cha
                                       walk_encode(w, xml_writer_text, w->session_key))
                           : "";
     return walk_request(
-        w, walk_url(w, server, "/EPASSoap/service/v105"),
-        "Content-Type: application/soap+xml\r\n",
+        w, walk_url(w, server, "/EPASSoap/service/v105"), "Content-Type: application/soap+xml",
         walk_text(w,
                   "<s:Envelope "
                   "xmlns:s='http://www.w3.org/2003/05/soap-envelope'><s:Header>%s</"
@@ -567,16 +567,17 @@ int cli_login_test_run(struct cli_command *command)
 {
     char password[CLI_PASSWORD_SIZE] = "";
     const char *ca = cli_command_flag(command, "ca");
-    struct walk w = {.command = command,
-                     .user = command->args[0],
-                     .password = password,
-                     .conn = {.dns_servers = cli_command_text(command, "dns-server")}};
+    struct walk w = {
+        .command = command,
+        .user = command->args[0],
+        .password = password,
+        .conn = {.ca_file = ca, .dns_servers = cli_command_text(command, "dns-server")}};
 
     if (!walk_domain(command) && !cli_command_flag(command, "server")) {
         cli_output_error("give USER@DOMAIN, --domain or --server", "there is nowhere to begin");
         return CLI_EXIT_USAGE;
     }
-    w.conn.tls = client_conn_context(ca);
+    w.conn.tls = blocking_client_context(ca);
     if (!w.conn.tls) {
         cli_output_error(NULL, "cannot read CA certificates from %s", ca ? ca : "the system");
         return CLI_EXIT_USAGE;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A blocking connection as an end user's client makes it, for `login test`: TCP, TLS with the
- * server's name verified, and one HTTP exchange. Everything ends by a deadline of 10 s.
- * A function that returns false has set `error`. */
+ * server's name verified, or an HTTP exchange by libcurl. Everything ends by a deadline of 10
+ * s. A function that returns false has set `error`. */
 #pragma once
 
 #include <openssl/ssl.h>
@@ -9,9 +9,10 @@
 #include "base/util/arena.h"
 #include "base/util/strbuf.h"
 
-/* Set the first two members, and zero the others. */
+/* Set the first three members, and zero the others. */
 struct client_conn {
-    SSL_CTX *tls;
+    const char *ca_file;     /* NULL: the system's CAs */
+    SSL_CTX *tls;            /* with the same CAs */
     const char *dns_servers; /* as in dns_lookup.h */
     bool is_open;
     int fd;
@@ -19,9 +20,6 @@ struct client_conn {
     uint64_t deadline_ms;
     char error[400];
 };
-
-/* ca_file NULL: the system's CAs. NULL if they cannot be loaded. */
-SSL_CTX *client_conn_context(const char *ca_file);
 
 /* Closes any earlier connection, and connects to the first address that answers. */
 bool client_conn_open(struct client_conn *c, const char *host, uint16_t port);
@@ -40,8 +38,8 @@ struct client_conn_reply {
     struct span body;
 };
 
-/* Requests an https URL on a new connection. headers: whole lines. body NULL: GET. A reply has
- * at most 4 MiB. */
-bool client_conn_request(struct client_conn *c, const char *url, const char *headers,
+/* Requests an https URL on a new connection. header: "Name: value", or NULL. body NULL: GET.
+ * A reply's body has at most 4 MiB. */
+bool client_conn_request(struct client_conn *c, const char *url, const char *header,
                          const char *body, struct arena *arena,
                          struct client_conn_reply *ret_reply);

@@ -2,7 +2,7 @@
 #include "cluster/services/ldap/ldap_conn.h"
 
 #include <errno.h>
-#include <netdb.h>
+#include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <openldap.h>
 #include <poll.h>
@@ -11,6 +11,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
+#include "base/net/blocking_client.h"
 #include "base/net/egress.h"
 #include "base/sys/monoclock.h"
 #include "base/util/err.h"
@@ -128,53 +129,27 @@ void ldap_conn_initialize(void)
     (void)ldap_unbind_ext(ld, NULL, NULL);
 }
 
-static int ldap_conn_connect_address(struct ldap_conn *c, const struct addrinfo *address,
-                                     int fd)
-{
-    int error = connect(fd, address->ai_addr, address->ai_addrlen) == 0 ? 0 : errno;
-    const uint64_t deadline_ms = monoclock_ms() + LDAP_CONN_CONNECT_MS;
-    while (error == EINPROGRESS) {
-        const int rc = ldap_conn_check_time(c, "connect", deadline_ms);
-        if (rc < 0)
-            return rc;
-        struct pollfd wanted = {.fd = fd, .events = POLLOUT};
-        socklen_t size = sizeof(error);
-        if (poll(&wanted, 1, LDAP_CONN_POLL_MS) > 0)
-            (void)getsockopt(fd, SOL_SOCKET, SO_ERROR, &error, &size);
-    }
-    const int on = 1;
-    (void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
-    return error ? ldap_conn_fail(c, -error, "connect", strerror(error)) : 0;
-}
-
 /* Returns a non-blocking socket. On its own sockets libldap can block without a limit. */
 static int ldap_conn_connect(struct ldap_conn *c, const LDAPURLDesc *uri)
 {
     const char *refusal = egress_refusal(EGRESS_LOOKUP);
     if (refusal)
         return ldap_conn_fail(c, -EHOSTUNREACH, "connect", refusal);
-    char port[16];
-    (void)snprintf(port, sizeof(port), "%d", uri->lud_port);
-    const struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_NUMERICSERV};
-    struct addrinfo *addresses = NULL;
-    const int status = getaddrinfo(uri->lud_host, port, &hints, &addresses);
-    if (status != 0)
-        return ldap_conn_fail(c, -EHOSTUNREACH, "name lookup", gai_strerror(status));
-    int rc = -EHOSTUNREACH;
-    for (const struct addrinfo *a = addresses; a && rc < 0; a = a->ai_next) {
-        const int fd = socket(a->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-        if (fd < 0) {
-            rc = ldap_conn_fail(c, -errno, "connect", strerror(errno));
-            continue;
-        }
-        rc = ldap_conn_connect_address(c, a, fd);
-        if (rc < 0)
-            (void)close(fd);
-        else
-            rc = fd;
-    }
-    freeaddrinfo(addresses);
-    return rc;
+    struct blocking_client_target target = {.host = uri->lud_host,
+                                            .port = (uint16_t)uri->lud_port,
+                                            .wait_ms = LDAP_CONN_CONNECT_MS,
+                                            .cancel = c->cancel};
+    const int fd = blocking_client_connect(&target);
+    if (fd == ERR_NOT_FOUND)
+        return ldap_conn_fail(c, -EHOSTUNREACH, "name lookup", target.lookup_error);
+    if (fd == -ECANCELED)
+        return ldap_conn_fail(c, ERR_CLOSED, "connect", "interrupted");
+    if (fd == -ETIMEDOUT)
+        return ldap_conn_fail(c, ERR_TIMEOUT, "connect", "no response in time");
+    if (fd < 0)
+        return ldap_conn_fail(c, fd, "connect", strerror(-fd));
+    (void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &(int){1}, sizeof(int));
+    return fd;
 }
 
 static void ldap_conn_set_options(struct ldap_conn *c)
