@@ -103,7 +103,7 @@ def first_sync():
 
 
 def versions(node):
-    listed = document(node, "enduser", "list")
+    listed = document(node, "user", "list", "--entry")
     return {entry["name"]: entry["version"] for entry in next(iter(listed.values()))}
 
 

@@ -202,7 +202,7 @@ def disk_mb(node: Server) -> dict[str, float]:
 
 def populate(node: Server, users: int, per_peer: int) -> None:
     node.start().ctl("setting", "set", "auth.trusted_networks", "127.0.0.0/8")
-    node.ctl("setting", "set", "xmpp.work", "1000")
+    node.ctl("setting", "set", "xmpp.cpu_ms_per_second", "1000")
     node.add_users("alice")
     began = time.monotonic()
     for at in range(0, users, per_peer):

@@ -462,7 +462,7 @@ def a_room_changes_only_what_was_set():
 
 @case
 def ambiguous_requests_change_nothing():
-    central().ctl("enduser", "add", "ann", may_fail=True)  # for whole_state()
+    central().ctl("user", "add", "--entry", "ann", may_fail=True)  # for whole_state()
     disable = "/v1/users/carol:setDisabled"
     http("POST", disable, {"is_disabled": True})
     http("PATCH", "/v1/settings/block.max", {"value": "77"})

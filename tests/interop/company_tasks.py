@@ -100,7 +100,7 @@ def call_shows(watcher, user):
 
 @case
 def a_template_enables_im():
-    user = shown("im1", "enduser show e1001")
+    user = shown("im1", "user show --entry e1001")
     expect(user["imEnabled"] and user["homeCluster"], user)
 
 
@@ -108,15 +108,15 @@ def a_template_enables_im():
 def ldap_sync_gives_every_cluster_its_users():
     for node, name in (("im1", "heidi"), ("t2", "heidi"), ("eu1", "grace"), ("im1", "grace")):
         person = company().people[name]
-        expect(shown(node, f"enduser show {person.user_id}")["directoryUri"] == person.address)
-    refused("t3", "enduser show e2001", "e2001")
+        expect(shown(node, f"user show --entry {person.user_id}")["directoryUri"] == person.address)
+    refused("t3", "user show --entry e2001", "e2001")
 
 
 @case
 def bulk_update_enables_im():
     for is_enabled in (False, True):
         ctl("im1", f"bulk update --where name=e1008 --im-enabled={str(is_enabled).lower()}")
-        expect(shown("im1", "enduser show e1008")["imEnabled"] == is_enabled)
+        expect(shown("im1", "user show --entry e1008")["imEnabled"] == is_enabled)
     log_in("walt")
 
 

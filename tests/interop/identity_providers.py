@@ -33,7 +33,7 @@ def node():
     server = Server()
     started.callback(server.close)
     server.start().add_users("alice", "root")
-    server.ctl("enduser", "update", "alice", "--directory-uri", "alice@corp.test")
+    server.ctl("user", "update", "alice", "--directory-uri", "alice@corp.test")
     server.ctl("user", "role", "alice", "admin")
     server.ctl("user", "role", "root", "admin")
     tokens.enable(server)

@@ -43,7 +43,7 @@ class Site(contextlib.ExitStack):
         for node in (central, issuer):
             node.add_users(*USERS)
             for user in USERS:
-                node.ctl("enduser", "update", user, "--mail", f"{user}@corp.test")
+                node.ctl("user", "update", user, "--mail", f"{user}@corp.test")
         tokens.enable(issuer)
         add_app_user(issuer, "axl", "axl")
         central.ctl("telephony", "add", "t1", "--address", issuer.address, "--axl-user", "axl",

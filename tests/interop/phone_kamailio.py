@@ -62,7 +62,7 @@ def as_presence_gateway():
 @case
 def as_destination_of_the_trunk():
     with contextlib.closing(Telephony()) as node, phone_of("frank") as phone:
-        node.start().ctl("enduser", "add", "frank", "--publish-phone-presence")
+        node.start().ctl("user", "add", "--entry", "frank", "--publish-phone-presence")
         node.ctl("line", "add", 1002, "--user", "frank")
         kamailio()
         lamp = phone.subscribe(phone.user, status=None)

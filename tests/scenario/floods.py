@@ -72,12 +72,12 @@ def s14_searches():
                          ("accounts", "<user>zoe</user>")):
         counts = []
         for work in ("1000", "10"):
-            server().ctl("setting", "set", "xmpp.work", work)
+            server().ctl("setting", "set", "xmpp.cpu_ms_per_second", work)
             counts.append(flood(
                 eve, f"searches by {what}, {work} ms a second", lambda i: f"<iq type='set' id='s{i}' "
                 f"to='{DOMAIN}'><query xmlns='jabber:iq:search'>{wanted}</query></iq>", at_once=5))
         expect(counts[1] < counts[0] / 2, what, "are not slowed:", counts)
-    server().ctl("setting", "set", "xmpp.work", "--default")
+    server().ctl("setting", "set", "xmpp.cpu_ms_per_second", "--default")
     eve.leave()
 
 
@@ -156,10 +156,10 @@ def s14_blocks():
     for friend in friends:
         server().ctl("user", "link", name, friend)
     eve, verbs = online(name), ("block", "unblock")
-    server().ctl("setting", "set", "xmpp.reach", "100")
+    server().ctl("setting", "set", "xmpp.recipients_per_second", "100")
     count = flood(eve, "blocks", lambda i: f"<iq type='set' id='b{i}'><{verbs[i % 2]} "
                   f"xmlns='urn:xmpp:blocking'><item jid='{DOMAIN}'/></{verbs[i % 2]}></iq>", at_once=10)
-    server().ctl("setting", "set", "xmpp.reach", "5000")
+    server().ctl("setting", "set", "xmpp.recipients_per_second", "5000")
     expect(count < 100 * FLOOD_S, "nothing slows it down:", count)
     eve.cut()
 
@@ -184,9 +184,9 @@ def s14_rooms():
 
 @case
 def s14_rooms_that_stay():
-    """One user cannot use up the rooms of all: `rooms.made_max`, though he is in none of his."""
+    """`rooms.created_per_user_max` also counts the rooms that their creator has left."""
     eve, = (online(n) for n in people("eve"))
-    server().ctl("setting", "set", "rooms.made_max", "3")
+    server().ctl("setting", "set", "rooms.created_per_user_max", "3")
     for _ in range(3):
         room = create(eve, persistentroom="1")
         eve.send(f"<presence type='unavailable' to='{room}/Owner'/>")
@@ -194,7 +194,7 @@ def s14_rooms_that_stay():
     answer = eve.ask(f"<query xmlns='{MUC}#owner'><destroy/></query>", "set", room)
     expect(answer.get("type") == "result", condition(answer))
     again = create(eve)
-    server().ctl("setting", "set", "rooms.made_max", "--default")
+    server().ctl("setting", "set", "rooms.created_per_user_max", "--default")
     expect(error == "resource-constraint" and again, error)
     eve.leave()
 
@@ -221,9 +221,9 @@ def s14_nicks():
     room = create(others[0])
     for number, other in enumerate([*others[1:], eve]):
         entered(other, room, f"N{number}")
-    server().ctl("setting", "set", "xmpp.reach", "500")
+    server().ctl("setting", "set", "xmpp.recipients_per_second", "500")
     count = flood(eve, "nicks", lambda i: f"<presence to='{room}/Eve{i}'/>")
-    server().ctl("setting", "set", "xmpp.reach", "5000")
+    server().ctl("setting", "set", "xmpp.recipients_per_second", "5000")
     expect(count < 250 * FLOOD_S, "nothing slows it down:", count)
     for wire in (eve, *others):
         wire.cut()

@@ -231,8 +231,8 @@ def a_room_from_add_to_destroy():
                        (("show", f"tea@{DOMAIN}"), "invalid room"),
                        (("add", "a b", "bob"), "invalid room")):
         ctl(REFUSED, "room", *verb, says=says)
-    ctl(USAGE, "room", "destroy", "tea", says="confirmation")
-    ctl(OK, "room", "destroy", "tea", "--yes", says="destroyed")
+    ctl(USAGE, "room", "remove", "tea", says="confirmation")
+    ctl(OK, "room", "remove", "tea", "--yes", says="destroyed")
     ctl(REFUSED, "room", "show", "tea", says="no room")
 
 

@@ -591,7 +591,7 @@ def administrators():
     guest.until(lambda e: nick(e) == "Guest" and item(e).get("affiliation") == "admin")
     ctl("room", "affiliate", room, names[1], "outcast")
     expect(301 in codes(told(guest, room, "Guest", "unavailable")), "not banned")
-    ctl("room", "destroy", room, "--yes")
+    ctl("room", "remove", room, "--yes")
     told(owner, room, "Owner", "unavailable")
     leave(owner, guest)
 

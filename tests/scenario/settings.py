@@ -135,7 +135,7 @@ def services_for_calls():
         expect("north wind" not in told, "the secret is shown")
 
     with_settings({"calls.services": "stun:192.0.2.1 turns:t.example", "calls.secret": "north wind",
-                   "calls.credential_life": "1h"}, look)
+                   "calls.turn_credential_lifetime": "1h"}, look)
 
 
 @case

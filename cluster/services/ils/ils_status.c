@@ -123,7 +123,7 @@ static void ils_status_note_home(enum ils_directory_key kind, struct span key, c
         check_report_add(
             homes->report, "ils.home", CHECK_REPORT_WARN,
             kind == ILS_DIRECTORY_USER_ID
-                ? "in one of them: presencectl enduser update USER --home-cluster=false"
+                ? "in one of them: presencectl user update USER --home-cluster=false"
                 : "change it for one of the two users",
             "the %s %.*s is at home in both %s and %s",
             kind == ILS_DIRECTORY_USER_ID ? "user" : "mail address, directory URI or UPN",

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Per-client CPU limit. A small request can be expensive (a search, the room list, a megabyte
  * of items), so the worker time spent on each client's elements is measured. Above the setting
- * xmpp.work, reading pauses and the elements already read are queued here in order.
+ * xmpp.cpu_ms_per_second, reading pauses and the elements already read are queued in order.
  * Elements that wait for an earlier change (xmpp_order.h) or for the scheduler
  * (xmpp_priority.h) are in the same queue.
  *

@@ -85,7 +85,7 @@ def alarm_counts_clients_and_warns_before_a_failover():
 def rebalance_undoes_explicit_assignments():
     n1, _ = pair()
     n1.ctl("bulk", "update", "--all", "--presence-server", "n1")
-    n1.ctl("enduser", "update", "user1", "--presence-server", "none")
+    n1.ctl("user", "update", "user1", "--presence-server", "none")
     preview = ended(document(n1, "group", "rebalance", "--dry-run"), updated=39)
     moved = report(preview, "move")
     expect(moved and set(moved.values()) == {"from n1 to n2"}, preview)
@@ -108,14 +108,14 @@ def rebalance_undoes_explicit_assignments():
 def rebalance_of_one_group_keeps_its_users():
     n1, _ = pair()
     n1.ctl("group", "set", "pair1", "n1")
-    n1.ctl("group", "add", "pair2", "n2", "--mode", "none")
+    n1.ctl("group", "add", "pair2", "n2", "--mode", "manual")
     n1.ctl("bulk", "update", "--all", "--presence-server", "n2")
     for name, words in (("pair2", "has the mode manual"), ("pair3", "there is no group pair3")):
         refused = n1.ctl("group", "rebalance", name, may_fail=True)
         expect(refused.returncode and words in refused.stderr, refused)
     ended(document(n1, "group", "rebalance"), unchanged=40)
     n1.ctl("group", "set", "pair2", "--mode", "balanced")
-    n1.ctl("enduser", "update", "user1", "--presence-server", "none")
+    n1.ctl("user", "update", "user1", "--presence-server", "none")
     job = document(n1, "group", "rebalance", "pair2", "--include-unassigned")
     expect(homes(job) == {"n2": (39, 40), "unassigned": (1, 0)}, job)
 

@@ -327,7 +327,8 @@ def users_are_found_filtered_and_sorted():
     wait_for(
         "last seen", lambda: listed("lister", "--sort", "last-seen", "--descending")[0] == "u2"
     )
-    expect([e["name"] for e in ctl_json(n1(), "enduser", "list", "amy")["objects"]] == ["u2"])
+    entries = ctl_json(n1(), "user", "list", "--entry", "amy")["objects"]
+    expect([entry["name"] for entry in entries] == ["u2"])
     token = ctl("apitoken", "add", "lister", "--role", "viewer").stdout.strip()
     for order, wanted in (("", "u1 u2 u3"), ("&sort=name&descending=true", "u1 u3 u2")):
         seen, page = [], {"nextPageToken": ""}

@@ -45,7 +45,7 @@ def site():
     (n.folder / "apns.p8").write_text(Providers(n.pki).apns_key_file())
     (n.folder / "backups").mkdir()
     add_directory(n, "corp", slapd())
-    n.ctl("enduser", "add", "alice", "--mail", "alice@mail.test")  # for the calendar's test
+    n.ctl("user", "add", "--entry", "alice", "--mail", "alice@mail.test")  # for the calendar's test
     add_app_user(n, "axl", "axl")
     add_app_user(n, "reader", "axl-read-only")
     for line in (

@@ -52,7 +52,7 @@ def rows(wire, other=None):
 
 
 def account_id(node, name):
-    return json.loads(node.ctl("enduser", "show", name, "-o", "json").stdout)["uuid"]
+    return json.loads(node.ctl("user", "show", "--entry", name, "-o", "json").stdout)["uuid"]
 
 
 def history(node, room):

@@ -367,7 +367,7 @@ def add_outside_systems(site, n1):
     n1.ctl("calendar", "add", "exchange", "--type", "ews", "--url",
            f"https://{wires['calendar'].address}/ews", "--user", "x", "--password-stdin",
            "--poll-seconds", 1, stdin="secret")  # fmt: skip
-    n1.ctl("enduser", "update", "alice", "--mail", bare("alice"), "--calendar-presence")
+    n1.ctl("user", "update", "alice", "--mail", bare("alice"), "--calendar-presence")
     (n1.folder / "apns.p8").write_text(Providers(n1.pki).apns_key_file())
     n1.ctl("push-app", "add", "ios", "--type", "apns", "--key-file", n1.folder / "apns.p8",
            "--key-id", KEY_ID, "--team-id", TEAM, "--topic", TOPIC,

@@ -98,7 +98,7 @@ def site():
     node = cluster.nodes[0]
     node.ctl("setting", "set", "auth.iterations", "4096")
     node.add_users("alice", "bob", "carol", "dave", ODD_USER, "auditor", "helpdesk")
-    node.ctl("enduser", "update", "alice", "--first-name", "철수", "--last-name", "김")
+    node.ctl("user", "update", "alice", "--first-name", "철수", "--last-name", "김")
     forger = signed_in(node, "bob")  # exports do not use a name that the user has chosen
     forger.ask("<vCard xmlns='vcard-temp'><FN>The Boss</FN></vCard>", "set")
     forger.leave()
@@ -441,7 +441,7 @@ def the_console_searches_and_downloads():
         page.fill("main", {"Users": "nobody"})
         page.press("main", "Search")
         page.see("main [role=alert]", "no present or former user")
-        n3().ctl("enduser", "update", "alice", "--display-name", "Alice Müller")
+        n3().ctl("user", "update", "alice", "--display-name", "Alice Müller")
         page.fill("main", {"Users": "muller"})
         page.see("[role=option]", "Alice Müller")
         page.click("[role=option]")

@@ -300,7 +300,7 @@ def users_sessions_and_bulk_jobs():
         page.press("dialog", "Change users: 1")
         page.see("dialog", "0 created, 1 updated")
         page.press("dialog", "Close")
-        carol = ctl_json(node(), "enduser", "show", "carol")
+        carol = ctl_json(node(), "user", "show", "--entry", "carol")
         expect((carol["lastName"], carol["department"]) == ("한;글", "Sales"), carol)
         bob = signed_in(node(), "bob", "&lt;b&gt;desk")
         page.go("sessions")
@@ -416,7 +416,7 @@ def web_service_sessions_are_listed_and_ended():
 @case
 def calendars_show_failed_polls():
     with contextlib.closing(Graph(node())) as graph, browser().open(node()) as page:
-        node().ctl("enduser", "update", "bob", "--calendar-presence")
+        node().ctl("user", "update", "bob", "--calendar-presence")
         graph.add_to(node(), "m365")
         page.go("calendars")
         page.see("td", "ErrorInvalidUser")

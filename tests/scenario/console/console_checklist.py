@@ -140,7 +140,7 @@ def users_change_only_after_their_number_is_confirmed() -> None:
     n1, t1 = site()
 
     def publishes(user: str) -> bool:
-        return bool(ctl_json(t1, "enduser", "show", user).get("publishPhonePresence"))
+        return bool(ctl_json(t1, "user", "show", "--entry", user).get("publishPhonePresence"))
 
     with browser().open(t1) as page:
         t1.ctl("trunk", "add", "central", "--destination", n1.address, "--publish",
@@ -188,12 +188,12 @@ def users_change_only_after_their_number_is_confirmed() -> None:
 @case
 def a_user_is_selected_by_an_address_that_differs_from_the_user_id() -> None:
     n1 = site()[0]
-    n1.ctl("enduser", "add", "e1001", "--last-name", "Lee", "--address", f"erin@{DOMAIN}")
+    n1.ctl("user", "add", "--entry", "e1001", "--last-name", "Lee", "--address", f"erin@{DOMAIN}")
     with browser().open(n1) as page:
         page.go("users")
         page.fill("main", {f"Select erin@{DOMAIN}": True})
         update_selected(page, {"Department": "Legal"}, 1)
-    erin = ctl_json(n1, "enduser", "show", "e1001")
+    erin = ctl_json(n1, "user", "show", "--entry", "e1001")
     expect((erin["name"], erin["department"]) == ("e1001", "Legal"), erin)
 
 

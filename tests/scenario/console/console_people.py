@@ -100,9 +100,9 @@ def message_with(wire, text):
 def the_help_desk_finds_why_a_login_fails():
     """Each cause is one click from the search box, and the button that ends it is on that page."""
     slapd = site()[1]
-    node().ctl("enduser", "update", "u1", "--im-enabled=false")
+    node().ctl("user", "update", "u1", "--im-enabled=false")
     node().ctl("user", "disable", "u1002")
-    node().ctl("enduser", "add", "nora", "--last-name", "Newcomer")
+    node().ctl("user", "add", "--entry", "nora", "--last-name", "Newcomer")
     slapd.delete(person_dn("u3"))
     node().ctl("ldap", "sync", "corp")
     for user in ("u1", "u1002", "u3", "nora", "alcie"):

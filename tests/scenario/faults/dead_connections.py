@@ -269,7 +269,7 @@ def calendar():
     relay, mail = relay_to(server.address, calendars.PORT), f"{name}@mail.{DOMAIN}"
     server.url = f"https://{relay.address}:{relay.port}"
     server.events[mail] = []
-    node().ctl("enduser", "update", name, "--calendar-presence", "--mail", mail)
+    node().ctl("user", "update", name, "--calendar-presence", "--mail", mail)
     started.callback(signed_in(node(), name).leave)
     server.add_to(node(), "main", "--poll-seconds", 1)
 
@@ -430,7 +430,7 @@ def sip_trunk():
     home, name = owned(Telephony(name="pbx", pki=node().pki)).start(), new_user()
     relay, wire = relay_to(node().address, 5060), signed_in(node(), name)
     node().ctl("acl", "add", "127.0.0.1")  # the relay's source address
-    home.ctl("enduser", "add", name, "--im-enabled=false", "--publish-phone-presence")
+    home.ctl("user", "add", "--entry", name, "--im-enabled=false", "--publish-phone-presence")
     home.ctl("line", "add", 1001, "--user", name)
     home.ctl(
         "trunk",

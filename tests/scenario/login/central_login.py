@@ -54,7 +54,7 @@ def start_site():
     for node in (n1, telephony):
         sync_users(node, slapd)
     for name in USERS:
-        n1.ctl("enduser", "update", name, "--home-cluster", "true", "--im-enabled", "true")
+        n1.ctl("user", "update", name, "--home-cluster", "true", "--im-enabled", "true")
     for node in (n1, n2):
         telephony.ctl("ucservice", "add", node.name, "--host", node.address)
     telephony.ctl("profile", "add", "central", "--im-primary", n1.name, "--im-secondary", n2.name,
@@ -116,7 +116,7 @@ def t8_telephony_token_at_every_node():
 def same_user_id_with_another_directory_uri_is_another_person():
     made = site()
     for node, uri in ((made.t1, "pat@elsewhere.test"), (made.nodes[0], address("pat"))):
-        node.ctl("enduser", "add", "pat", "--directory-uri", uri, "--password-stdin",
+        node.ctl("user", "add", "--entry", "pat", "--directory-uri", uri, "--password-stdin",
                  stdin=PASSWORD.format("pat"))
     _, reason = epas.try_login(made.nodes[0], "pat", access_token(made.t1, "pat"))
     expect("not in this cluster" in str(reason), reason)
@@ -189,7 +189,7 @@ def fast_tokens_do_not_outlive_their_source():
 def directory_password_replaces_an_earlier_local_one():
     made = site()
     node = made.nodes[0]
-    node.ctl("enduser", "add", "ivy", "--directory-uri", address("ivy"), "--password-stdin",
+    node.ctl("user", "add", "--entry", "ivy", "--directory-uri", address("ivy"), "--password-stdin",
              stdin="local-secret")
     expect(attempt(node, plain("ivy", "local-secret"), CORP) == "success")
     made.slapd.add(person("ivy", address("ivy")))

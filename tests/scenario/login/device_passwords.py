@@ -373,7 +373,7 @@ def bad_requests_and_limits():
 def scram_shares_one_salt():
     n1 = site().n1
     n1.add_users("sam")
-    n1.ctl("enduser", "add", "sue")  # without a password
+    n1.ctl("user", "add", "--entry", "sue")  # without a password
     for user, digests in (("sam", ("sha1", "sha256", "sha512")), ("sue", ("sha256",))):
         before = [devices.scram(n1, user, PASSWORD.format(user), one) for one in digests]
         web = devices.web_login(n1, site().provider, user)

@@ -377,7 +377,7 @@ WAYS: dict[str, tuple[str, Callable[[Holder], None]]] = {
     ),
     "E": (
         "no SIP password",
-        lambda h: admin("enduser", "update", h.name, "--has-sip-password", "false"),
+        lambda h: admin("user", "update", h.name, "--has-sip-password", "false"),
     ),
     "F": ("disabled", lambda h: admin("user", "disable", h.name)),
     "G": ("disabled and enabled", disable_and_enable),
@@ -460,7 +460,7 @@ def a_successor_s_messages_reach_no_former_phone() -> None:
         former.register()
         admin("user", "remove", "una", "--yes")
         add_user(n1, "una")
-        admin("enduser", "update", "una", "--sip-password-stdin", stdin="new")
+        admin("user", "update", "una", "--sip-password-stdin", stdin="new")
         signed_in(n1, "writer").message(f"una@{DOMAIN}", "for the successor")
         site.catch_up()
         expect(phone.register().all("Contact") == [f"{phone.contact};expires=600"], "a former one")

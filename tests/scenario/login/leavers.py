@@ -91,7 +91,7 @@ def named_by_check(made):
 def a_leavers_credentials_return_with_the_user():
     node = hq()
     made, others = make_credentials("ann"), make_credentials("abe")
-    node.ctl("enduser", "update", "ann", "--address", f"anna@{DOMAIN}")
+    node.ctl("user", "update", "ann", "--address", f"anna@{DOMAIN}")
     expect("credentials.leaver" not in findings(node, "credentials"), "a rename is no departure")
     done = node.ctl("user", "disable", "anna")
     says(done, 0, "stop working", *made)
@@ -148,7 +148,7 @@ def every_kind_of_departure_stops_them():
     (node.folder / "leavers.csv").write_text("USER ID\neve\n")
     for name, command, is_named in [
         ("bea", ("user", "disable", "bea"), True),
-        ("cid", ("enduser", "update", "cid", "--disabled", "true"), True),
+        ("cid", ("user", "update", "cid", "--disabled", "true"), True),
         ("dan", ("user", "remove", "dan", "--yes"), True),
         ("eve", ("bulk", "delete", node.folder / "leavers.csv", "--yes"), False),
     ]:
@@ -177,7 +177,7 @@ def a_restored_user_is_disabled_and_a_restored_room_names_its_members():
     node.ctl("room", "remove", "desk", "--yes")
     says(node.ctl("backup", "restore", *backup, "--user", "uma"), 0, "is disabled",
          "the role admin", "crew")
-    expect(ctl_json(node, "enduser", "show", "uma")["disabled"])
+    expect(ctl_json(node, "user", "show", "--entry", "uma")["disabled"])
     expect(not console_session(node, "uma") and not can_sign_in(node, "uma", None))
     node.ctl("user", "enable", "uma")
     expect(console_session(node, "uma") and can_sign_in(node, "uma", None))
@@ -256,7 +256,7 @@ def removing_a_disabled_user_keeps_the_account_at_a_peer_closed():
         return admin_call(peer, "/v1/domains", token=session).ok
 
     def is_disabled(name):
-        return ctl_json(peer, "enduser", "show", name).get("disabled", False)
+        return ctl_json(peer, "user", "show", "--entry", name).get("disabled", False)
 
     sessions = {name: list_at_peer(name) for name in ("ida", "jon", "kim")}
     expect(all(map(is_open, sessions.values())))
@@ -266,7 +266,7 @@ def removing_a_disabled_user_keeps_the_account_at_a_peer_closed():
     home.ctl("user", "enable", "ida")
     second = wait_for("a new login", lambda: console_session(peer, "ida"), 60)
     expect(is_open(second) and not is_open(sessions["ida"]), "the old session has returned")
-    home.ctl("enduser", "update", "jon", "--address", f"jonas@{DOMAIN}")
+    home.ctl("user", "update", "jon", "--address", f"jonas@{DOMAIN}")
     home.ctl("user", "move", "kim", "us")
     peer.ctl("user", "enable", "kim")
     home.ctl("user", "disable", "ida")
@@ -333,7 +333,7 @@ def a_new_address_at_a_telephony_cluster_is_no_departure():
     expect(all(map(is_online, wires)))
     t2.ctl("oauth", "revoke", "bob")
     for name in ("bob", "lou"):
-        t2.ctl("enduser", "update", name, "--address", f"{name}@new.test", "--name", name)
+        t2.ctl("user", "update", name, "--address", f"{name}@new.test", "--name", name)
     t2.ctl("user", "disable", "lou")
     node.ctl("telephony", "sync", "t2")
     wait_for("the end of the leaver's session", lambda: not is_online(wires[1]), 60)

@@ -336,7 +336,7 @@ def user_without_im_gets_tokens_but_no_session():
     password = PASSWORD.format(user)
     key = epas.login(node(), user, password)
     expect(attempt_scram(user, password) == "success")
-    node().ctl("enduser", "update", user, "--im-enabled", "false")
+    node().ctl("user", "update", user, "--im-enabled", "false")
     expect(attempt_scram(user, password) == "account-disabled")
     token = get_tokens(node(), user)["access_token"]
     for secret in (token, password):

@@ -43,8 +43,8 @@ def cluster():
     n1.ctl("user", "disable", "gone")
     n1.ctl("user", "role", "root", "admin")
     n1.ctl("user", "role", "bob", "operator")
-    n1.ctl("enduser", "update", "alice", "--directory-uri", "alice@corp.test")
-    n1.ctl("enduser", "update", "bob", "--user-principal-name", "b.b@ad.test")
+    n1.ctl("user", "update", "alice", "--directory-uri", "alice@corp.test")
+    n1.ctl("user", "update", "bob", "--user-principal-name", "b.b@ad.test")
     tokens.enable(n1)
     add_saml(n1, "corp")
     return nodes
@@ -422,9 +422,9 @@ def t23_users_of_two_subdomains_log_in_to_soap():
     central.ctl("setting", "set", "directory.im_address_scheme", "directory-uri")
     for region, uri in addresses.items():
         central.ctl("domain", "add", uri.partition("@")[2])
-        central.ctl("enduser", "add", f"central-{region}", "--directory-uri", uri,
+        central.ctl("user", "add", "--entry", f"central-{region}", "--directory-uri", uri,
                     "--home-cluster", "true", "--im-enabled", "true")
-        leaf.ctl("enduser", "add", f"leaf-{region}", "--directory-uri", uri, "--mail", uri)
+        leaf.ctl("user", "add", "--entry", f"leaf-{region}", "--directory-uri", uri, "--mail", uri)
     tokens.enable(leaf)
     add_saml(leaf, "corp", "--user-attribute", "mail", "--user-field", "directory-uri")
     leaf.ctl("sso", "update", "--provider", "corp")

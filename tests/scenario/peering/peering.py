@@ -137,9 +137,9 @@ def t26_presence_and_messages_cross_and_duplicates_are_named():
     listed = ctl_json(east, "peer", "duplicates")["duplicates"]
     expect(listed == [{"address": bare("twice"), "isLocal": True, "peers": ["west"]}], listed)
     expect(bare("twice") in findings(west, "peers")["peers.duplicates"])
-    for verb in ("user", "enduser"):
+    for options in ((), ("--entry",)):
         password = PASSWORD.format("early")
-        error = refusal(west, verb, "add", "early", "--password-stdin", stdin=password)
+        error = refusal(west, "user", "add", "early", *options, "--password-stdin", stdin=password)
         expect("peer cluster east is already home" in error, error)
     west.ctl("user", "remove", "twice", "--yes")
     wait_for("end of the duplicate", lambda: not ctl_json(east, "peer", "duplicates")["duplicates"])
@@ -172,9 +172,9 @@ def temporary_presence_crosses_and_obeys_the_home_cluster():
 @old_default(pair, "uds.require_authentication")
 def search_and_uds_find_peer_users():
     east, west = pair()
-    west.ctl("enduser", "add", "Hopper", "--last-name", "Hopper", "--mail", "gh@mail.test")
-    east.ctl("enduser", "add", "Hopper", "--home-cluster", "false")
-    west.ctl("enduser", "add", "lovelace", "--last-name", "Lovelace")
+    west.ctl("user", "add", "--entry", "Hopper", "--last-name", "Hopper", "--mail", "gh@mail.test")
+    east.ctl("user", "add", "--entry", "Hopper", "--home-cluster", "false")
+    west.ctl("user", "add", "--entry", "lovelace", "--last-name", "Lovelace")
     wait_drained(west)
     wire = signed_in(east, "early")
     found = wire.ask("<query xmlns='jabber:iq:search'><last>lovel</last></query>", "set", DOMAIN)

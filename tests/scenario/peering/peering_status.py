@@ -87,14 +87,14 @@ def a_directory_uri_of_two_clusters_is_found():
     east, west, _ = hub_and_spokes()
     for blocked in (link(east, west), link(west, east)):
         blocked.cut()
-    east.ctl("enduser", "add", "kim1", "--directory-uri", "Kim@corp.example")
-    west.ctl("enduser", "add", "kim2", "--directory-uri", "kim@corp.example")
+    east.ctl("user", "add", "--entry", "kim1", "--directory-uri", "Kim@corp.example")
+    west.ctl("user", "add", "--entry", "kim2", "--directory-uri", "kim@corp.example")
     for blocked in (link(east, west), link(west, east)):
         blocked.heal()
     for node in (east, west):
         text = wait_finding(node, "users", "users.peers")
         expect(f"kim1@{DOMAIN}" in text and f"kim2@{DOMAIN}" in text, text)
-    west.ctl("enduser", "update", "kim2", "--directory-uri", "kim.two@corp.example")
+    west.ctl("user", "update", "kim2", "--directory-uri", "kim.two@corp.example")
     for node in (east, west):
         wait_no_finding(node, "users")
 
@@ -134,7 +134,7 @@ def certificates_and_the_ca_renew_before_they_expire():
             move_time(node, days * DAY)
         for node in (one, two):
             node.relay.heal()
-            node.ctl("enduser", "add", f"{node.name}{days}")
+            node.ctl("user", "add", "--entry", f"{node.name}{days}")
         for node, other in ((one, two), (two, one)):
             wait_state(node, other.name, "up")
             wait_drained(node)

@@ -54,7 +54,7 @@ def restored(cluster, name, arguments):
         node.start_blank().ctl("cluster", "restore", *arguments)
         node.wait_clients()
         signed_in(node, "alice").leave()
-        return json.loads(node.ctl("enduser", "show", "alice", "-o", "json").stdout)
+        return json.loads(node.ctl("user", "show", "--entry", "alice", "-o", "json").stdout)
     finally:
         node.close()
 
@@ -132,7 +132,7 @@ def upgrade(cluster, old, new, after_restart):
         if node is n3:
             mixed = backup(n1, "mixed.backup", "--without-uploads")  # older programs read none
             says(n3.ctl("cluster", "verify", *mixed, may_fail=True), OK)
-            expect(json.loads(n1.ctl("enduser", "show", "bob", "-o", "json").stdout)["imEnabled"],
+            expect(document(n1, "user", "show", "--entry", "bob")["imEnabled"],
                    "an existing user is not enabled for IM")
         writer = Writer(other, user, MESSAGES, padding=f" step {number}")
         restart(cluster, node, build)
@@ -158,7 +158,7 @@ def change_and_restore(cluster, old_backup):
     backup."""
     n1, n2, _ = cluster.nodes
     n1.insist("domain", "add", "corp.test")
-    n2.insist("enduser", "update", "alice", "--title", "Engineer")
+    n2.insist("user", "update", "alice", "--title", "Engineer")
     n2.insist("room", "update", "deck", "--team", "crew")
     cluster.wait_well()
     for options in (n1.folder / "data").rglob("OPTIONS-*"):

@@ -65,10 +65,10 @@ class Scene:
         self.watcher, *self.users = sip_users(node(), "w", *(f"u{n}-" for n in range(online)))
         for user in self.users:
             node().ctl("user", "link", self.watcher, user)
-            node().ctl("enduser", "update", user, "--calendar-presence", "--mail", mail(user))
+            node().ctl("user", "update", user, "--calendar-presence", "--mail", mail(user))
         for n in range(online, count):
             user = f"{self.watcher}-{n}"
-            node().ctl("enduser", "add", user, "--calendar-presence", "--mail", mail(user))
+            node().ctl("user", "add", "--entry", user, "--calendar-presence", "--mail", mail(user))
             self.users.append(user)
         stack.callback(self.clear)
         cluster().wait_well()
@@ -81,7 +81,7 @@ class Scene:
 
     def clear(self):
         for user in self.users:
-            node().insist("enduser", "update", user, "--calendar-presence=false")
+            node().insist("user", "update", user, "--calendar-presence=false")
         node().ctl("calendar", "remove", "main", "--yes", may_fail=True)
 
     def start(self, kind):
@@ -181,10 +181,10 @@ def graph_paging_tokens_and_missing_mailboxes():
         node().ctl("calendar", "update", "main", "--tentative-is-busy")
         wait_for("meeting", lambda: state_of(tentative)["state"] == "meeting", LIMIT_S)
         s.sees(user, MEETING)
-        node().ctl("enduser", "update", user, "--calendar-presence=false")
+        node().ctl("user", "update", user, "--calendar-presence=false")
         s.sees(user, "available")
 
-        node().ctl("enduser", "update", tentative, "--mail", "x@other.example")
+        node().ctl("user", "update", tentative, "--mail", "x@other.example")
         refused("no enabled calendar server", "calendar", "status", tentative)
         expect("calendar.domain" in findings(node(), "calendar"))
         expect(not graph.violations, graph.violations)
@@ -293,7 +293,7 @@ def graph_names_the_mailbox_by_its_upn():
         (user,) = s.users
         graph = s.start(Graph)
         graph.events[mail(user)], graph.url_names = now(), {f"{user}@login.test"}
-        node().ctl("enduser", "update", user, "--user-principal-name", f"{user}@login.test")
+        node().ctl("user", "update", user, "--user-principal-name", f"{user}@login.test")
         graph.add_to(node(), "main", "--use-upn")
         s.sees(user, MEETING)
 
@@ -321,7 +321,7 @@ def ews_with_kerberos():
         exchange.realm = stack.enter_context(contextlib.closing(realm))
         exchange.events[f"alice@{DOMAIN}"] = now("Busy")
         server.environment |= realm.node_environment
-        server.start().ctl("enduser", "add", "alice", "--calendar-presence")
+        server.start().ctl("user", "add", "--entry", "alice", "--calendar-presence")
         options = ("--url", f"{exchange.url}/EWS/Exchange.asmx", "--ca-certificate", exchange.ca)
         server.ctl("calendar", "add", "ex", "--type=ews", "--authentication=negotiate", *options)
         done = server.ctl("calendar", "test", "ex", may_fail=True)
@@ -356,8 +356,8 @@ def configuration_and_provisioning():
     Axl(node()).addFeatureGroupTemplate(
         featureGroupTemplate={"name": "meetings", "meetingInformation": "true"}
     )
-    node().ctl("enduser", "add", "templated", "--template", "meetings")
-    expect(ctl_json(node(), "enduser", "show", "templated")["calendarPresence"])
+    node().ctl("user", "add", "--entry", "templated", "--template", "meetings")
+    expect(ctl_json(node(), "user", "show", "--entry", "templated")["calendarPresence"])
     Axl(node()).updateUser(userid="templated", calendarPresence="false")
     refused("calendar_presence is off", "calendar", "status", "templated")
 

@@ -36,7 +36,7 @@ def site():
     for user in USERS:
         node.ctl("user", "link", "grace", user)
     for user in ("erin", "frank"):
-        remote.ctl("enduser", "add", user, "--im-enabled=false", "--publish-phone-presence")
+        remote.ctl("user", "add", "--entry", user, "--im-enabled=false", "--publish-phone-presence")
     remote.ctl("line", "add", 1001, "--user", "erin", "--device", ERIN_DESK, "--device", ERIN_HOME)
     remote.ctl("line", "add", 1002, "--user", "frank")
     remote.ctl("line", "add", 2000, "--user", "erin", "--device", "00:00:00:00:00:a1")
@@ -253,8 +253,8 @@ def t18_several_gateways():
         west = stack.enter_context(gateway("west", *quiet))
         watcher = stack.enter_context(Watcher())
         for user, name in (("ivy", "east"), ("judy", "west")):  # one number in both clusters
-            node.ctl("enduser", "update", user, "--presence-gateway", name, "--telephone-number=77")
-            stack.callback(node.ctl, "enduser", "update", user, "--presence-gateway", "")
+            node.ctl("user", "update", user, "--presence-gateway", name, "--telephone-number=77")
+            stack.callback(node.ctl, "user", "update", user, "--presence-gateway", "")
             stack.enter_context(online(user))
         line = ("--number", 5000, "--gateway", "west", "--user", "judy", "--device", ERIN_HOME)
         stack.enter_context(added(node, "line", "west-5000", *line))
@@ -285,7 +285,7 @@ def t19_phone_state_needs_the_flag_and_a_signed_in_user():
             watcher.sees("erin", "On the phone")
         watcher.sees("erin", "offline")
         set_line("erin", "idle")
-        update = functools.partial(telephony().ctl, "enduser", "update", "frank")
+        update = functools.partial(telephony().ctl, "user", "update", "frank")
         update("--publish-phone-presence=false", "--im-enabled")
         watcher.sees("frank", "available")
         update("--publish-phone-presence", "--im-enabled=false")
@@ -424,7 +424,7 @@ def register(username, password):
 def sip_credentials_by_cli_axl_and_bulk_job():
     node, table = central(), central().folder / "sip.csv"
     add_app_user(node, "axl", "axl")
-    node.ctl("enduser", "update", "hank", "--sip-password-stdin", stdin="sip-cli")
+    node.ctl("user", "update", "hank", "--sip-password-stdin", stdin="sip-cli")
     expect(register("hank", "sip-cli") and register(f"hank@{DOMAIN}", "sip-cli"))
     node.ctl("user", "disable", "hank")
     expect(not register("hank", "sip-cli"))
@@ -438,12 +438,12 @@ def sip_credentials_by_cli_axl_and_bulk_job():
     table.write_text("USER ID,DIGEST CREDENTIALS\nlee,sip-insert\n")
     node.ctl("bulk", "insert", table)
     expect(register("lee", "sip-insert"))
-    shown = ctl_json(node, "enduser", "show", "lee")
+    shown = ctl_json(node, "user", "show", "--entry", "lee")
     expect(shown["hasSipPassword"] and not shown.get("sipDigests"), shown)
     node.ctl("user", "remove", "lee", "--yes")
-    node.ctl("enduser", "add", "lee")
+    node.ctl("user", "add", "--entry", "lee")
     expect(not register("lee", "sip-insert"))
-    node.ctl("enduser", "update", "hank", "--has-sip-password=false")
+    node.ctl("user", "update", "hank", "--has-sip-password=false")
     expect(not register("hank", "sip-bulk"))
     for path in (node.log, *(node.folder / "data").rglob("*.log")):
         with contextlib.suppress(FileNotFoundError):

@@ -109,7 +109,7 @@ def numbers_name_users():
     publish(peer, "4711", "", etag, 0)
     for user in users:
         shows(user)
-    node().ctl("enduser", "update", users[0], "--telephone-number", "+1 408 555 0142")
+    node().ctl("user", "update", users[0], "--telephone-number", "+1 408 555 0142")
     for number in ("+14085550142", "+1-408-555-0142"):
         wait_for(number, lambda n=number: peer.ask(node(), "PUBLISH", n, pidf()).status == 200, 5)
 
@@ -129,7 +129,7 @@ def expect_ambiguous(peer, server, number):
 def a_number_in_two_partitions_names_no_user():
     peer, users = gateway(), sip_users(node(), "a", "b")
     add_partitioned_lines(node(), "4720", users)
-    node().ctl("enduser", "update", users[0], "--telephone-number", "4720")
+    node().ctl("user", "update", users[0], "--telephone-number", "4720")
     expect_ambiguous(peer, node(), "4720")
     publish(peer, f"CSF{users[1]}", document(x="early"))
     shows(users[1], "early")
@@ -147,7 +147,7 @@ def a_number_in_two_partitions_names_no_user():
 def a_number_in_two_partitions_names_no_line_of_a_telephony_cluster():
     remote, users = start(Telephony(pki=node().pki)), ("erin", "frank")
     for user in users:
-        remote.ctl("enduser", "add", user, "--publish-phone-presence")
+        remote.ctl("user", "add", "--entry", user, "--publish-phone-presence")
     remote.ctl("line", "add", "4721@a", "--number", 4721, "--partition", "a")  # without users
     add_partitioned_lines(remote, "4721", users[1:])
     with PhonePeer() as pbx:
@@ -169,7 +169,7 @@ def a_number_in_two_partitions_is_not_subscribed_to():
     peer = started.enter_context(PhonePeer())
     *users, without_line = sip_users(node(), "a", "b", "c")
     add_partitioned_lines(node(), "4722", users)
-    node().ctl("enduser", "update", without_line, "--telephone-number", "4722")
+    node().ctl("user", "update", without_line, "--telephone-number", "4722")
     node().ctl("line", "add", 4723, "--user", users[0])
     node().ctl("acl", "add", peer.address)
     options = ("--transport=udp", "--subscribe-by=number", "--event=dialog", "--mirror-dnd=false")
@@ -332,7 +332,7 @@ def a_logged_out_users_calls_are_followed_for_a_lamp():
 @case
 def calls_cross_the_trunk_and_end_with_their_source():
     remote, (user, other) = start(Telephony(pki=node().pki)), sip_users(node(), "a", "b")
-    remote.ctl("enduser", "add", user, "--publish-phone-presence")
+    remote.ctl("user", "add", "--entry", user, "--publish-phone-presence")
     remote.ctl("line", "add", 1001, "--user", user)
     node().ctl("acl", "add", remote.address)
     add_gateway(node(), remote.address)

@@ -223,7 +223,7 @@ def lists_are_paged():
 def a_user_of_a_second_domain_registers_at_the_address():
     node().ctl("domain", "add", "second.test")
     node().ctl("user", "add", "carol", "--entry", "--address", "carol@second.test")
-    node().ctl("enduser", "update", "carol", "--sip-password-stdin", stdin="secret")
+    node().ctl("user", "update", "carol", "--sip-password-stdin", stdin="secret")
     agent = Agent(node(), f"carol@{node().address}", password="secret")
     agent.username = "carol"
     agent.register()

@@ -262,7 +262,7 @@ def an_added_user_logs_in():
         answer = axl().doAuthenticateUser(userid="OSCAR", password=password)
         expect(answer.findtext("userAuthenticated") == verdict, password)
     axl().updateUser(userid="oscar", newUserid="oskar", lastName="")
-    expect(ctl_json(node(), "enduser", "show", "oskar")["lastName"] == "")
+    expect(ctl_json(node(), "user", "show", "--entry", "oskar")["lastName"] == "")
     expect(axl().removeUser(userid="oskar").text == uuid)
     expect(not can_sign_in(node(), "oscar", first))
 

@@ -50,7 +50,7 @@ def lines_have_partitions_and_users_by_axl():
     expect_fault("not found", associate, "t", "Daegu")
     associate("t", "Busan")
     expect(line("+8225550101@Busan")["users"] == [f"pat@{DOMAIN}"])
-    expect(ctl_json(telephony(), "enduser", "show", "pat")["publishPhonePresence"])
+    expect(ctl_json(telephony(), "user", "show", "--entry", "pat")["publishPhonePresence"])
     expect(axl.getUser(userid="pat").findtext(f"user/{appearances}/*/laapDeviceName") == "CSFpat")
     axl.doChangeDNDStatus(userID="pat", dndStatus=True)
     expect(line("+8225550101@Busan")["dnd"] and not line("+8225550101@Seoul")["dnd"])

@@ -244,10 +244,10 @@ def uds_follows_changes():
     add_user(s.spoke2, "Ivy Ö", "--directory-uri", "ivy@uri.example")
     wait_home(s.spoke1, s.spoke2, username="ivy ö")
     wait_home(s.spoke1, s.spoke2, email="ivy@uri.example")
-    s.spoke2.ctl("enduser", "update", "Ivy Ö", "--user-principal-name", "e17@corp.example")
+    s.spoke2.ctl("user", "update", "Ivy Ö", "--user-principal-name", "e17@corp.example")
     wait_home(s.hub1, s.spoke2, useridentifier="E17@corp.example")
     add_user(s.hub1, "Ivy Ö")
-    s.spoke2.ctl("enduser", "update", "Ivy Ö", "--home-cluster=false")
+    s.spoke2.ctl("user", "update", "Ivy Ö", "--home-cluster=false")
     wait_home(s.spoke2, s.hub1, username="ivy ö")
     wait_home(s.spoke1, None, email="ivy@uri.example")
     s.spoke2.add_users("jon")  # an account without a directory entry
@@ -275,11 +275,11 @@ def a_user_with_two_home_clusters_is_reported():
     ]
     for node in (s.spoke1, s.hub2):
         wait_for("both findings", lambda node=node: reported(node) == wanted, LIMIT_S)
-    s.spoke1.ctl("enduser", "update", "twice", "--home-cluster=false")
+    s.spoke1.ctl("user", "update", "twice", "--home-cluster=false")
     for node in s.nodes:
         wait_for("no finding", lambda node=node: not reported(node), LIMIT_S)
     for node, name in ((s.spoke1, "twice"), (s.spoke2, "Twice"), (s.hub1, "ivy")):
-        node.ctl("enduser", "remove", name, "--yes")
+        node.ctl("user", "remove", name, "--yes")
     wait_home(s.hub1, None, username="twice")
 
 

@@ -52,7 +52,8 @@ def central():
 
 
 def add_user(node, name, *options):
-    node.ctl("enduser", "add", name, *options, "--password-stdin", stdin=PASSWORD.format(name))
+    node.ctl("user", "add", "--entry", name, *options, "--password-stdin",
+             stdin=PASSWORD.format(name))
 
 
 def save(verb, *options, password=AXL_SECRET):
@@ -346,7 +347,7 @@ def t7_users_in_the_wrong_cluster():
         add_user(remote, "visitor", "--im-enabled", "false", "--home-cluster", "false")
         add_user(remote, "off", "--im-enabled", "false")
         add_user(central(), "off", "--im-enabled", "false")
-        remote.ctl("enduser", "update", "erin", "--directory-uri", "erin@other.test")
+        remote.ctl("user", "update", "erin", "--directory-uri", "erin@other.test")
         seen = findings(central(), "telephony")
         names = {key: text.rpartition(": ")[2] for key, text in seen.items()}
         expect(

@@ -40,8 +40,9 @@ def node():
     server = Server().start()
     for name, options in PEOPLE.items():
         server.ctl(
-            "enduser",
+            "user",
             "add",
+            "--entry",
             name,
             *options,
             "--password-stdin",
@@ -169,7 +170,7 @@ def every_interface_finds_names_and_numbers():
         ("lee", ("--display-name", "이 서연", "--pager-number", "02-555-0199")),
         ("quill", ("--middle-name", "Xavier", "--address", f"plume@{DOMAIN}")),
     ):
-        node().ctl("enduser", "add", name, *options)
+        node().ctl("user", "add", "--entry", name, *options)
     wire = signed_in(node(), "frank")
     wire.ask("<vCard xmlns='vcard-temp'><NICKNAME>Turbo</NICKNAME></vCard>", "set")
     for parameter, text, wanted in (
@@ -193,13 +194,13 @@ def every_interface_finds_names_and_numbers():
     for text in ("xav", "quill", "plume"):
         found = search(name=text), xmpp_search(wire, "name", text), admin_search(text)
         expect(found == (["quill"], ["plume"], ["plume"]), text, found)
-    node().ctl("enduser", "add", "zed", "--first-name", "Plumeria")
+    node().ctl("user", "add", "--entry", "zed", "--first-name", "Plumeria")
     expect(search(name="plume") == ["zed", "quill"], "a match in the address comes last")
     expect(admin_search("vanish") == ["gone"] and not xmpp_search(wire, "last", "vanish"))
 
     node().ctl("user", "rename", "quill", f"feather@{DOMAIN}")
     node().ctl("user", "remove", "zed", "--yes")
-    node().ctl("enduser", "update", "hong", "--first-name", "길순")
+    node().ctl("user", "update", "hong", "--first-name", "길순")
     for text, wanted in (("plume", []), ("xav", ["feather"]), ("길동", []), ("길순", ["hong"])):
         expect(admin_search(text) == wanted, text, admin_search(text))
     wire.leave()
@@ -220,7 +221,7 @@ def axl_finds_users_through_the_index():
         found = axl.listUser(searchCriteria=criteria, returnedTags={"userid": ""})
         expect([user.findtext("userid") for user in found] == wanted, criteria)
     (plain,) = axl.rows("select pkid, xcp_user_id from enduser where userid = 'plain'")
-    expect(ctl_json(node(), "enduser", "show", f"{{{plain['pkid']}}}")["name"] == "plain")
+    expect(ctl_json(node(), "user", "show", "--entry", f"{{{plain['pkid']}}}")["name"] == "plain")
     expect(get(f"user/{plain['pkid']}", auth=login_of("plain")).findtext("userName") == "plain")
     expect(status(f"user/{plain['pkid']}", auth=login_of("frank")) == 403)
     for table, column, test, count in (
@@ -343,7 +344,7 @@ def t6_profile_lookup_order():
     )
     expect("old is no longer the default" in note.stdout, note.stdout)
     expect(im_servers(node(), "frank") == ["a.example", "2001:db8::1"])
-    node().ctl("enduser", "update", "frank", "--service-profile", "old")
+    node().ctl("user", "update", "frank", "--service-profile", "old")
     expect(im_servers(node(), "frank") == ["192.0.2.3"])
     node().ctl("profile", "update", "old", "--im-primary", "", "--voicemail", "mail")
     expect(im_servers(node(), "frank") == ["a.example", "2001:db8::1"])
@@ -380,7 +381,7 @@ def t25_profiles_name_their_prerequisite():
         (("profile", "add", "p", "--im-primary", "im", "--im-secondary", "im"), "named twice"),
         (("profile", "add", "p", "--cti", "im"), "has the type IM and Presence"),
         (
-            ("enduser", "update", "frank", "--service-profile", "absent"),
+            ("user", "update", "frank", "--service-profile", "absent"),
             "presencectl profile add absent",
         ),
         (("ucservice", "add", "s", "--host", "https://x/"), "host"),

@@ -161,7 +161,7 @@ def a_token_must_give_access_to_its_user_alone():
     node = site()[0]
     for commands in (
         [("session", "end", "gus", "--revoke", "--yes")],
-        [("user", "remove", "gus", "--yes"), ("enduser", "add", "gus")],
+        [("user", "remove", "gus", "--yes"), ("user", "add", "--entry", "gus")],
     ):
         for command in commands:
             node.ctl(*command)
@@ -202,7 +202,7 @@ def an_http_error_does_not_mean_an_unknown_user():
 @case
 def the_page_names_a_home_cluster_that_reports_no_logins():
     node = site()[0]
-    node.ctl("enduser", "add", "stranger")
+    node.ctl("user", "add", "--entry", "stranger")
     (home,) = ctl_json(node, "user", "show", "hal")["telephony"]
     expect(
         (home["cluster"], home["state"]) == ("a", "active") and not home.get("hasLogins"),

@@ -35,12 +35,12 @@ def undo(job):
     return document(server(), "job", "undo", job["name"], "--yes")
 
 
-def values(*names, noun="enduser"):
-    return [document(server(), noun, "show", name) | {"version": 0} for name in names]
+def values(*names, show=("user", "show", "--entry")):
+    return [document(server(), *show, name) | {"version": 0} for name in names]
 
 
-def exists(name, noun="enduser"):
-    return run(noun, "show", name).returncode == 0
+def exists(name, show=("user", "show", "--entry")):
+    return run(*show, name).returncode == 0
 
 
 @case
@@ -137,12 +137,12 @@ def renames_are_taken_back_in_reverse_order():
 def lines_are_taken_back():
     ann, ben = people.people("ann", "ben")
     bulk("import-lines", "DIRECTORY NUMBER,USER ID", f"1000,{ann}")
-    before = values("1000", noun="line")
+    before = values("1000", show=("line", "show"))
     job = bulk("import-lines", "DIRECTORY NUMBER,USER ID", f"1000,{ben}", f"1001,{ben}")
     undone = ended(undo(job), updated=1, deleted=1)
-    expect(values("1000", noun="line") == before and not exists("1001", "line"))
+    expect(values("1000", show=("line", "show")) == before and not exists("1001", ("line", "show")))
     ended(undo(undone), updated=1, created=1)
-    expect(values("1001", noun="line")[0]["users"] == [bare(ben)])
+    expect(values("1001", show=("line", "show"))[0]["users"] == [bare(ben)])
 
 
 @case
@@ -189,7 +189,7 @@ def the_journal_is_complete_across_a_leader_change():
         ended(document(node, "bulk", "update", *where, "--title", "Before"), unchanged=size)
 
         node.ctl("group", "add", "pair", "n1", "n2")
-        node.ctl("enduser", "update", f"u{size}-0", "--presence-server", "n1")
+        node.ctl("user", "update", f"u{size}-0", "--presence-server", "n1")
         ended(document(node, "group", "rebalance"), updated=1, unchanged=sum(inserted) - 1)
         last = document(node, "job", "list")["objects"][-1]
         ended(document(node, "job", "undo", last["name"], "--yes"), updated=1)

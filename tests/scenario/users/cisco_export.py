@@ -131,7 +131,7 @@ def an_export_and_its_contacts_migrate_in_waves():
     wanted = {"UC services": 2, "service profiles": 2, "templates": 1, "LDAP settings": 2}
     wanted |= {"LDAP filters": 1, "LDAP directories": 1, "users": 2, "contacts": 3}
     for options in (["--dry-run"], []):
-        says(run("enduser", "show", "ann"), REFUSED, "ann")
+        says(run("user", "show", "--entry", "ann"), REFUSED, "ann")
         result = migrate(lists, archive, *options)
         expect(counted(result, "imported") == wanted, result)
         expect(counted(result, "skipped") == {"files": 2, "UC services": 1}, result)

@@ -35,12 +35,12 @@ def run(*arguments, stdin=""):
     return clusterwork.clusters[0].nodes[0].ctl(*arguments, stdin=stdin, may_fail=True)
 
 
-def show(noun, name):
-    return json.loads(run(noun, "show", name, "-o", "json").stdout)
+def show(noun, *arguments):
+    return json.loads(run(noun, "show", *arguments, "-o", "json").stdout)
 
 
 def add_user(user_id, *options):
-    says(run("enduser", "add", user_id, "--password-stdin", *options,
+    says(run("user", "add", "--entry", user_id, "--password-stdin", *options,
              stdin=PASSWORD.format(user_id)), OK)
 
 
@@ -102,12 +102,12 @@ def secrets_stay_inside():
 @case
 def accounts_without_an_entry_are_enabled_for_im():
     n1, _, _ = nodes()
-    before = show("enduser", f"carol@{DOMAIN}")
+    before = show("user", "--entry", f"carol@{DOMAIN}")
     expect((before["name"], before["imEnabled"], before["homeCluster"]) == ("carol", True, True))
-    says(run("enduser", "update", "{%s}" % before["uuid"], "--last-name", "Ørsted"), OK)
-    after = show("enduser", "CAROL")
+    says(run("user", "update", "{%s}" % before["uuid"], "--last-name", "Ørsted"), OK)
+    after = show("user", "--entry", "CAROL")
     expect(after["uuid"] == before["uuid"] and after["lastName"] == "Ørsted", after)
-    says(run("enduser", "add", "Bob"), REFUSED, "user ID Bob belongs to")
+    says(run("user", "add", "--entry", "Bob"), REFUSED, "user ID Bob belongs to")
     alice = signed_in(n1, "alice")
     found = alice.ask("<query xmlns='jabber:iq:search'><last>ørs</last></query>", "set", DOMAIN)
     expect([i.get("jid") for i in found.iter("{jabber:iq:search}item")] == [f"carol@{DOMAIN}"])
@@ -121,11 +121,11 @@ def switching_im_off_ends_sessions_and_keeps_data():
     n1.ctl("user", "link", "dora", "alice")
     clusterwork.cluster()
     dora = signed_in(n2, "dora")
-    says(run("enduser", "update", "dora", "--no-such"), USAGE)
-    says(run("enduser", "update", "dora", "--im-enabled=false"), OK)
+    says(run("user", "update", "dora", "--no-such"), USAGE)
+    says(run("user", "update", "dora", "--im-enabled=false"), OK)
     expect(stream_error(dora), "the session goes on")
     expect(not can_sign_in(n2, "dora", PASSWORD.format("dora")), "she logs in")
-    says(run("enduser", "update", "dora", "--im-enabled"), OK)
+    says(run("user", "update", "dora", "--im-enabled"), OK)
     signed_in(n1, "dora").leave()
     says(run("user", "roster", "dora"), OK, "alice")
 
@@ -133,20 +133,20 @@ def switching_im_off_ends_sessions_and_keeps_data():
 @case
 def both_address_schemes():
     nodes()
-    says(run("enduser", "add", "O'Neil Jr", "--directory-uri", f"oneil@{CORP}"), OK)
-    expect(show("enduser", "o'neil jr")["address"] == f"o\\27neil\\20jr@{DOMAIN}")
-    says(run("enduser", "add", "other", "--directory-uri", f"ONEIL@{CORP}"), REFUSED,
+    says(run("user", "add", "--entry", "O'Neil Jr", "--directory-uri", f"oneil@{CORP}"), OK)
+    expect(show("user", "--entry", "o'neil jr")["address"] == f"o\\27neil\\20jr@{DOMAIN}")
+    says(run("user", "add", "--entry", "other", "--directory-uri", f"ONEIL@{CORP}"), REFUSED,
          "already has this directory_uri")
     says(run("setting", "set", "directory.im_address_scheme", "directory-uri"), OK)
-    says(run("enduser", "add", "u1", "--directory-uri", "u1@other.test"), REFUSED,
+    says(run("user", "add", "--entry", "u1", "--directory-uri", "u1@other.test"), REFUSED,
          "presencectl domain add other.test")
     says(run("domain", "add", "Other.Test"), OK)
-    says(run("enduser", "add", "u1", "--directory-uri", "Una.One@other.test"), OK)
+    says(run("user", "add", "--entry", "u1", "--directory-uri", "Una.One@other.test"), OK)
     says(run("setting", "set", "directory.im_address_scheme", "--default"), OK)
-    says(run("enduser", "update", "u1", "--name", "u2"), OK)
+    says(run("user", "update", "u1", "--name", "u2"), OK)
     expect(show("user", "u2")["user"] == "una.one@other.test")
     says(run("domain", "remove", "other.test", "--yes"), REFUSED, "una.one@other.test")
-    says(run("enduser", "remove", "u2", "--yes"), OK)
+    says(run("user", "remove", "u2", "--yes"), OK)
     says(run("domain", "remove", "other.test", "--yes"), OK)
     says(run("domain", "add", f"upload.{DOMAIN}"), REFUSED, "service")
 

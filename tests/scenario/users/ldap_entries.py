@@ -177,7 +177,7 @@ def an_ldap_user_becomes_local():
     node().ctl("ldapauth", "update", "--enabled")
     add_app_user(node(), "axl", "axl")
     axl = Axl(node())
-    for verb in (("enduser", "update"), ("user", "passwd")):
+    for verb in (("user", "update"), ("user", "passwd")):
         done = run(*verb, "by-cli", "--password-stdin", stdin="local-secret")
         says(done, REFUSED, "LDAP directory convert", "--local")
     expect_fault("LDAP directory convert", axl.updateUser, userid="stays", password="local-secret")
@@ -186,7 +186,7 @@ def an_ldap_user_becomes_local():
 
     slapd().delete(unit.dn("by-cli"))
     ended(unit.sync(), unchanged=3, disabled=1)
-    done = run("enduser", "update", "by-cli", "--local", "--password-stdin", stdin="local-secret")
+    done = run("user", "update", "by-cli", "--local", "--password-stdin", stdin="local-secret")
     says(done, OK, "is a local user now")
     axl.updateUser(userid="by-name", ldapDirectoryName="", password="local-secret")
     axl.updateUser(userid="by-tag", convertUserAccount="true", password="local-secret")

@@ -82,7 +82,7 @@ def attributes_are_mapped_and_renames_keep_the_account():
                 entry(f"cn=nobody,{unit.base}", objectClass="inetOrgPerson", cn="nobody", sn="x"))
     preview = ended(document(node(), "ldap", "preview", unit.name), created=2, failed=1)
     expect(report(preview, "create")["maria"] == f"maria@{DOMAIN}", preview)
-    says(run("enduser", "show", "maria"), REFUSED)
+    says(run("user", "show", "--entry", "maria"), REFUSED)
     says(run("ldap", "status", unit.name), OK, "never")
     says(run("ldap", "sync", unit.name), REFUSED, "cn=nobody", "has no uid", "2 created, 1 failed")
     slapd().delete(f"cn=nobody,{unit.base}")

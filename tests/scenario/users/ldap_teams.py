@@ -276,9 +276,9 @@ def a_local_user_is_taken_over_only_on_order():
     ctl("ldapauth", "update", "--enabled", "false")
     ctl("user", "role", "boss", "admin")
     ctl("archive", "keep", "hold", "witness")
-    ctl("enduser", "update", "sam", "--first-name", "Samantha")
-    ctl("enduser", "update", "pat", "--mail", "patricia@example.org")
-    ctl("enduser", "update", "same", "--first-name", "SAME", "--last-name", "Tester")
+    ctl("user", "update", "sam", "--first-name", "Samantha")
+    ctl("user", "update", "pat", "--mail", "patricia@example.org")
+    ctl("user", "update", "same", "--first-name", "SAME", "--last-name", "Tester")
     before = {name: user(node(), name) for name in reasons}
     unit = Unit("hires", [*reasons, "same", "hired"], "--sync-groups")
     slapd().add(unit.group("Hires", *reasons, "hired"))

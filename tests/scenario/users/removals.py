@@ -99,7 +99,7 @@ def a_user_a_room_and_a_team_return():
 
 @case
 def a_former_holder_returns_under_another_name():
-    add = ("enduser", "add", "wes", "--directory-uri", "wes@corp.test")
+    add = ("user", "add", "--entry", "wes", "--directory-uri", "wes@corp.test")
     node().ctl(*add)
     account = user(node(), "wes")["uuid"]
     remove("user", "wes")
@@ -120,7 +120,7 @@ def a_former_holder_returns_under_another_name():
 def an_erasure_is_final_and_spares_the_holder_of_the_user_id():
     node().add_users("old")
     remove("user", "old")
-    node().ctl("enduser", "add", "old", "--address", bare("other"))
+    node().ctl("user", "add", "--entry", "old", "--address", bare("other"))
     erase = ("user", "remove", bare("old"), "--erase", "--yes")
     expect("this deletion is final" in node().ctl(*erase).stdout and not waiting("old"))
     expect(run(*erase).returncode != 0)

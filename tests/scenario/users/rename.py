@@ -113,7 +113,7 @@ def everything_follows_a_rename():
     expect((history(successor), contacts(successor), blocked(successor)) == ([], {}, []))
     talk(him, successor, "welcome")
     expect(history(him, maiden) == [(colleague, "welcome")] and history(her) == conversation)
-    ids = [document(node(), "enduser", "show", name)["uuid"] for name in (maiden, married)]
+    ids = [document(node(), "user", "show", "--entry", name)["uuid"] for name in (maiden, married)]
     expect(ids[0] != ids[1], "two people have one uuid")
     node().ctl("user", "update", maiden, "--title", "New")
 
@@ -125,7 +125,7 @@ def reports_keep_their_renamed_manager():
         node().ctl("user", "update", user, "--manager", manager)
 
     def managers(*users):
-        return [document(node(), "enduser", "show", user)["manager"] for user in users]
+        return [document(node(), "user", "show", "--entry", user)["manager"] for user in users]
 
     expect(run("user", "rename", boss, one).returncode != 0, "the address was taken")
     expect(managers(one) == [boss], managers(one))
@@ -141,7 +141,7 @@ def reports_keep_their_renamed_manager():
 def a_refused_rename_changes_nothing():
     one, other = hire("one", "other")
     node().ctl("user", "update", other, "--mail", f"{other}.mail@{DOMAIN}")
-    wire, before = client(one), document(node(), "enduser", "show", one)
+    wire, before = client(one), document(node(), "user", "show", "--entry", one)
     for address, why in (
         (other, "belongs to"),
         (f"{other}.mail", "belongs to"),
@@ -152,7 +152,7 @@ def a_refused_rename_changes_nothing():
         done = run("user", "rename", one, address)
         expect(done.returncode != 0 and why in done.stderr, address, done.stdout, done.stderr)
     says(run("user", "rename", "nobody", "somebody"), REFUSED, "no user")
-    expect(document(node(), "enduser", "show", one) == before)
+    expect(document(node(), "user", "show", "--entry", one) == before)
     talk(wire, wire, "still signed in")
 
 
@@ -249,7 +249,8 @@ def a_change_of_scheme_converts_users():
     convert = ("bulk", "convert", "--where", "department=x", "--scheme")
 
     def addresses():
-        return [document(node(), "enduser", "show", name)["address"] for name in ("ylim", "nouri")]
+        return [document(node(), "user", "show", "--entry", name)["address"]
+                for name in ("ylim", "nouri")]
 
     job = document(node(), *convert, "directory-uri", "--dry-run")
     change = "address=yuna.lim@corp.test, has_sip_password=false"
@@ -259,7 +260,8 @@ def a_change_of_scheme_converts_users():
     expect("no directory URI" in report(job, "warning")[bare("nouri")], job)
     expect(addresses() == ["yuna.lim@corp.test", bare("nouri")], addresses())
     ended(document(node(), *convert, "user-id"), updated=1, unchanged=1)
-    expect(document(node(), "enduser", "show", "ylim")["directoryUri"] == "Yuna.Lim@corp.test")
+    entry = document(node(), "user", "show", "--entry", "ylim")
+    expect(entry["directoryUri"] == "Yuna.Lim@corp.test")
     says(run("domain", "remove", "corp.test", "--yes"), OK)
     says(run("bulk", "convert", "--to-domain", "corp.test"), REFUSED, "does not serve")
 

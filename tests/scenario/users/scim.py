@@ -36,7 +36,7 @@ def source(name, *options):
 
 
 def entry(name, server=None):
-    return ctl_json(server or node(), "enduser", "show", name)
+    return ctl_json(server or node(), "user", "show", "--entry", name)
 
 
 def has(document, **wanted):

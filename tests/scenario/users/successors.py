@@ -198,7 +198,7 @@ def a_revocation_outlasts_the_account_of_its_entry():
 def a_token_follows_its_entry_and_opens_no_local_account():
     s = hire("maiden")
     s.n1.add_users("sam")
-    s.n1.ctl("enduser", "add", "imported")
+    s.n1.ctl("user", "add", "--entry", "imported")
     s.slapd.tool("ldapmodrdn", "-r", person_dn("maiden"), "uid=married")
     s.slapd.add(person("sam"), person("imported"))
     sync(s.t1)
@@ -305,7 +305,7 @@ def the_page_has_the_attempts_at_the_telephony_cluster():
 @case
 def the_page_knows_who_has_no_way_to_log_in():
     s = site()
-    s.n1.ctl("enduser", "add", "nobody")
+    s.n1.ctl("user", "add", "--entry", "nobody")
     expect(page("nobody")["login"]["state"] == "no-password", page("nobody"))
     s.t1.add_users("nobody")
     expect(

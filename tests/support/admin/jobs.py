@@ -32,7 +32,7 @@ def report(job, kind="error"):
 
 
 def user(node, name):
-    return document(node, "enduser", "show", name)
+    return document(node, "user", "show", "--entry", name)
 
 
 def contacts(node, name):

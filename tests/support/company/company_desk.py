@@ -182,7 +182,7 @@ class Desk:
                     (item.get("jid"), item.get("subscription"), sorted(item.itertext()))
                     for item in items)
                 seen[name, "conversations"] = sorted(inbox.unread(wire))
-            entry = ctl_json(self.admin, "enduser", "show", self.address(name))
+            entry = ctl_json(self.admin, "user", "show", "--entry", self.address(name))
             seen[name, "account"] = entry["uuid"]
         seen["teams"] = self.admin.ctl("team", "list").stdout
         return seen

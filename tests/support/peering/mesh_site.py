@@ -90,7 +90,7 @@ class Site(contextlib.ExitStack):
             may_fail=True,
         )
         if done.returncode == 0:
-            person.uuid = ctl_json(node, "enduser", "show", name)["uuid"]
+            person.uuid = ctl_json(node, "user", "show", "--entry", name)["uuid"]
             self.people.append(person)
             self.find_people()
 
@@ -109,7 +109,7 @@ class Site(contextlib.ExitStack):
         for person in self.people:
             person.accounts = []
         for node in self.nodes:
-            for user in ctl_json(node, "enduser", "list")["objects"]:
+            for user in ctl_json(node, "user", "list", "--entry")["objects"]:
                 if user["imEnabled"]:
                     by_uuid[user["uuid"]].accounts.append((node, user["address"]))
                     by_uuid[user["uuid"]].addresses.add(user["address"])

@@ -274,7 +274,7 @@ class UpgradeSite(contextlib.ExitStack):
         self.exchange = self.enter_context(contextlib.closing(Exchange(n1)))
         self.exchange.events[f"rex@{DOMAIN}"] = [(time.time() - 60, time.time() + 7200, "Busy")]
         self.exchange.add_to(n1, "exchange", "--poll-seconds", 1)
-        n1.ctl("enduser", "update", "rex", "--mail", f"rex@{DOMAIN}", "--calendar-presence")
+        n1.ctl("user", "update", "rex", "--mail", f"rex@{DOMAIN}", "--calendar-presence")
         n1.ctl("user", "link", "rex", "root")
 
     def add_peer(self):
@@ -422,7 +422,7 @@ class UpgradeSite(contextlib.ExitStack):
             name = f"user{next(self.numbers)}"
             ils_site.add_user(home, name, "--im-enabled=false")
             ils_site.wait_home(other, home, username=name)
-            home.ctl("enduser", "remove", name, "--yes")
+            home.ctl("user", "remove", name, "--yes")
         expect(im_servers(t1, "fay") == [self.n1.address], "the service profile")
         line = Axl(t1).getLine(pattern=1001, routePartitionName="PT-Seoul")
         expect(line.findtext("line/pattern") == "1001", "the line in its partition")

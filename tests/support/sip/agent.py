@@ -30,7 +30,7 @@ HASHES = {"MD5": hashlib.md5, "SHA-256": hashlib.sha256}
 
 
 def set_password(node, user, password=None):
-    node.ctl("enduser", "update", user, "--sip-password-stdin",
+    node.ctl("user", "update", user, "--sip-password-stdin",
              stdin=password or SIP_PASSWORD.format(user))
 
 

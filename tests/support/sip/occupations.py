@@ -38,7 +38,7 @@ class Occupations(contextlib.ExitStack):
             self.graph.add_to(self.node, "main", "--poll-seconds", 1)
             self.callback(self.node.ctl, "calendar", "remove", "main", "--yes")
         self.graph.events[mail] = [(time.time() - 60, time.time() + 3600, "busy")] * is_on
-        self.node.ctl("enduser", "update", user, "--calendar-presence", "--mail", mail)
+        self.node.ctl("user", "update", user, "--calendar-presence", "--mail", mail)
 
     def each(self, user):
         """Starts and ends a call, and then a meeting. Yields the status text, or None."""

@@ -52,7 +52,8 @@ def wait_up_to_date(*nodes, limit_s=LIMIT_S):
 
 
 def add_user(node, name, *options):
-    node.insist("enduser", "add", name, *options, "--password-stdin", stdin=PASSWORD.format(name))
+    node.insist("user", "add", "--entry", name, *options, "--password-stdin",
+                stdin=PASSWORD.format(name))
 
 
 def home_of(node, **query):
