@@ -24,6 +24,7 @@ from messages import inbox
 from messages.uploads import expect_downloads, upload
 from server import DOMAIN, PORTS, ROOT, Server, make_authority, make_certificate
 from sip.agent import Agent
+from tools.folder_lock import locked_folder
 from web import web_client as web
 from web.browser import Browser
 from wire import CLIENT, Wire
@@ -356,4 +357,5 @@ def port_taken():
 
 
 if __name__ == "__main__":
-    sys.exit(cases.main())
+    with locked_folder(ROOT / "build/tests/demo"):  # reachable_trial uses the same demo
+        sys.exit(cases.main())

@@ -16,7 +16,6 @@ import subprocess
 import sys
 import time
 import traceback
-from pathlib import Path
 
 # How the reason of a skipped case begins.
 NEEDS_ALL, NEEDS_LONG = "only with --all", "only in the long form"
@@ -145,7 +144,3 @@ def main(done=None):
             print(f"not ok {number} - {one.__name__}{' # TIMEOUT' * is_timeout(error)}", flush=True)
         print(f"# {one.__name__} took {time.monotonic() - begun:.1f} s", flush=True)
     return 1 if failed or not choose(names) else 0
-
-
-def script_name():
-    return Path(sys.argv[0]).stem

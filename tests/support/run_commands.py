@@ -19,6 +19,7 @@ LOGS = ROOT / "build" / "tests"
 CORES = os.cpu_count() or 2
 CTEST_LIMIT_S = 2400
 BUILD_LIMIT_S = 1800
+WATCH_S = 1
 OVER_LIMIT = 124  # in place of an exit code
 ELSEWHERE = "runs in another job"  # a reason to omit a case without counting it again
 # With autogrouping (sched(7)), a session's share follows the group's nice value.
@@ -181,12 +182,35 @@ def last_error(text):
     return re.sub(r"(?:\A|\n)# ", " ", text[starts[-1].start():]).strip()[:800] if starts else ""
 
 
+@contextlib.contextmanager
+def announcing_failures(name, log):
+    """Prints each failed case of a script that is still running."""
+    is_over = threading.Event()
+
+    def watch():
+        count = 0
+        while not is_over.wait(WATCH_S):
+            text = log.read_text(errors="replace") if log.exists() else ""
+            failed = re.findall(r"(?m)^not ok \d+ - (.+)\n", text)
+            for case in failed[count:]:
+                print(f"  failing: {name}.{case}; log: {log.relative_to(ROOT)}\n", end="",
+                      flush=True)
+            count = len(failed)
+
+    threading.Thread(target=watch, daemon=True).start()
+    try:
+        yield
+    finally:
+        is_over.set()
+
+
 def tap(part, script, cases, limit_s, arguments, again, omitted=None, env=None):
     """Runs one script that speaks TAP; yields one Result a line. omitted: {case: reason}."""
     log = LOGS / ".".join([part, script.stem, *cases[:1], "log"])
     log.unlink(missing_ok=True)
-    code, cpu_s = run_timed([*PYTHON, str(script), *arguments, *cases], log, limit_s,
-                            {"PRESENCED_OMIT": json.dumps(omitted or {}), **(env or {})})
+    with announcing_failures(f"{part}.{script.stem}", log):
+        code, cpu_s = run_timed([*PYTHON, str(script), *arguments, *cases], log, limit_s,
+                                {"PRESENCED_OMIT": json.dumps(omitted or {}), **(env or {})})
     text = log.read_text(errors="replace")
     took = {case: float(s) for case, s in re.findall(r"(?m)^# (\S+) took ([\d.]+) s$", text)}
     load = cpu_s / max(sum(took.values()), 1)  # the cases share it, by their durations

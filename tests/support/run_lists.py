@@ -3,6 +3,7 @@
 
 import ast
 import fnmatch
+import functools
 import os
 from collections.abc import Iterable
 from pathlib import Path
@@ -30,6 +31,7 @@ def job_name(script: Path) -> str:
     return f"{part_of(script)}.{script.stem}"
 
 
+@functools.cache
 def cases_of(script: Path) -> list[str]:
     """Read from the source, because an import would need the script's packages."""
     return [node.name for node in ast.parse(script.read_text()).body

@@ -6,13 +6,18 @@ import ast
 import os
 import re
 import signal
+import subprocess
 import sys
+from pathlib import Path
 from typing import NoReturn
 
+import run_areas
+import run_changed
 import run_ci
 import run_commands
 import run_lists
 import run_parts
+import run_plan
 import run_slices
 import run_times
 from run_commands import LOGS, cmake_options
@@ -30,7 +35,7 @@ from run_report import (
 from run_slices import FIXED, Job
 
 REPORT, FIRST_REPORT = LOGS / "junit.xml", LOGS / "first_level.xml"
-SWITCHES = ("list", "slices", "refresh-times", "fast", "ci", "all", "release")
+SWITCHES = ("list", "slices", "refresh-times", "fast", "ci", "all", "release", "plan")
 
 
 def refuse(why: str) -> NoReturn:
@@ -38,17 +43,25 @@ def refuse(why: str) -> NoReturn:
     sys.exit(2)
 
 
+def print_scripts(title: str, scripts: list[Path]) -> None:
+    """Each with the first sentence of its description."""
+    print(title)
+    for script in scripts:
+        text = (ast.get_docstring(ast.parse(script.read_text())) or "").split("\n\n")[0]
+        print(f"  {run_lists.part_of(script):8} {script.stem:24} "
+              + re.split(r"(?<=\.) ", " ".join(text.split()))[0])
+
+
 def print_list() -> None:
-    """The names in each part; for a script also the first sentence of its description."""
-    for part in PARTS:
-        if part not in (*run_lists.SCRIPT_PARTS, "bench"):
-            names = "the scripts of scenario and interop" if part == "sanitized" else ""
-            print(f"{part}\n  {names or ' '.join(names_of(part))}")
-            continue
-        print(part + "".join(f"\n  {n}" for n in run_lists.interop_programs() if part == "interop"))
-        for script in run_lists.scripts(part):
-            text = (ast.get_docstring(ast.parse(script.read_text())) or "").split("\n\n")[0]
-            print(f"  {script.stem:24} " + re.split(r"(?<=\.) ", " ".join(text.split()))[0])
+    """The scripts by area, and the names in the other parts."""
+    for area, scripts in run_areas.read().scripts.items():
+        if area != run_areas.ALL:
+            print_scripts(f"area {area}", sorted(scripts, key=run_lists.part_of, reverse=True))
+    print(f"interop programs\n  {' '.join(run_lists.interop_programs())}")
+    print("sanitized\n  the scripts of scenario and interop")
+    for part in ("unit", "sim", "tidy", "fuzz"):
+        print(f"{part}\n  {' '.join(names_of(part))}")
+    print_scripts("bench", run_lists.scripts("bench"))
 
 
 def chosen_parts(words: list[str]) -> list[tuple[str, list[str]]]:
@@ -78,6 +91,7 @@ def parse() -> argparse.Namespace:
         parser.add_argument(f"--{name}", action="store_true")
     parser.add_argument("--continue", dest="continues", action="store_true")
     parser.add_argument("--slice", type=chosen_slice)
+    parser.add_argument("--changed", nargs="?", const="")
     parser.add_argument("words", nargs="*")
     options = parser.parse_intermixed_args()
     options.parts = chosen_parts(options.words)
@@ -89,7 +103,15 @@ def parse() -> argparse.Namespace:
     if options.continues and not options.release and (
             not options.ci or options.all or options.parts or not FIRST_REPORT.exists()):
         refuse("--continue goes with --release, or with --ci right after ./tests/run")
+    is_other = options.words or options.fast or options.all or options.release or (
+        options.slice is not None and not options.ci)
+    if options.changed is not None and is_other:
+        refuse("--changed goes alone, or with --ci")
+    if options.plan and (is_other or (options.changed is None and not options.ci)):
+        refuse("--plan goes with --changed or --ci")
     options.is_strict = options.ci or options.all or options.release or options.slice is not None
+    if options.ci and options.slice is None and not is_other:
+        options.slice = run_slices.slice_of_head(run_slices.count(run_slices.read()))
     return options
 
 
@@ -114,20 +136,64 @@ def title(number: int) -> str:
     return "fixed" if number == FIXED else f"slice {number}"
 
 
-def run_with_one_slice(options: argparse.Namespace, jobs: list[Job]) -> list[Result]:
-    """With --ci, the fixed part and the slice run together, so that they share the idle time."""
-    numbers, results = {options.slice}, []
-    if options.ci:
-        first = read_junit(FIRST_REPORT) if options.continues else run_first_level()
-        FIRST_REPORT.unlink()
-        results = report_part("first", run_ci.strict_first_level(first))
-        numbers.add(FIXED)
-    print(f"running {' and '.join(map(title, sorted(numbers)))}", flush=True)
-    results += report_part(title(options.slice),
-                           run_ci.run_jobs([job for job in jobs if job.slice in numbers]))
-    return results + [
+def chosen_change(options: argparse.Namespace) -> run_changed.Change:
+    try:
+        if options.changed:
+            return run_changed.since(options.changed)
+        return (not options.ci and run_changed.since("HEAD")) or run_changed.recent()
+    except subprocess.CalledProcessError:
+        refuse(f"git cannot compare this tree with {options.changed or 'HEAD'}")
+
+
+def ci_plan(options: argparse.Namespace) -> run_plan.Plan:
+    return run_plan.for_ci(run_slices.jobs(run_slices.read()), options.slice,
+                           chosen_change(options))
+
+
+def run_for_change(options: argparse.Namespace) -> list[Result]:
+    rounds = run_plan.rounds(run_slices.read(), chosen_change(options))
+    print(f"the change can break {sum(map(len, rounds))} jobs of about "
+          f"{sum(run_plan.rounds_s(rounds)) / 60:.0f} minutes; the likeliest run first", flush=True)
+    results: list[Result] = []
+    for number, jobs in enumerate(rounds, 1):
+        results += report_part(f"round {number}", run_ci.run_jobs(jobs))
+        if any(result.name.startswith("build.") for result in results):
+            break
+    return results or [Result("changed", "skipped", "no script tests these files")]
+
+
+def skipped_jobs(jobs: list[Job], chosen: list[Job]) -> list[Result]:
+    keys = {(job.name, job.slice) for job in chosen}
+    return [
         Result(job.name, "skipped", f"{OTHER_SLICE}: ./tests/run --slice {job.slice or 'fixed'}")
-        for job in jobs if job.slice not in numbers]
+        for job in jobs if (job.name, job.slice) not in keys]
+
+
+def run_one_slice(number: int, jobs: list[Job]) -> list[Result]:
+    chosen = [job for job in jobs if job.slice == number]
+    print(f"running {title(number)}", flush=True)
+    return report_part(title(number), run_ci.run_jobs(chosen)) + skipped_jobs(jobs, chosen)
+
+
+def run_as_ci(options: argparse.Namespace, jobs: list[Job]) -> list[Result]:
+    """The jobs after the first level are in one queue, so that they share the idle time."""
+    plan = ci_plan(options)
+    first = read_junit(FIRST_REPORT) if options.continues else run_first_level()
+    FIRST_REPORT.unlink()
+    results = report_part("first", run_ci.strict_first_level(first))
+    run_plan.print_ci(plan, options.slice)
+    results += report_part("ci", run_ci.run_jobs(plan.jobs))
+    run_plan.print_left_out(plan)
+    return results + skipped_jobs(jobs, plan.jobs)
+
+
+def print_plan(options: argparse.Namespace) -> None:
+    if options.ci:
+        plan = ci_plan(options)
+        run_plan.print_ci(plan, options.slice)
+        run_plan.print_left_out(plan)
+    else:
+        run_plan.print_rounds(run_plan.rounds(run_slices.read(), chosen_change(options)))
 
 
 def run_every_slice(options: argparse.Namespace, jobs: list[Job]) -> list[Result]:
@@ -156,8 +222,6 @@ def run_tests(options: argparse.Namespace) -> list[Result]:
     is_everything = (options.all or options.release) and not options.words and not options.fast
     has_jobs = options.is_strict and not options.words and not options.fast
     jobs = run_slices.jobs(run_slices.read()) if has_jobs else []
-    if has_jobs and not is_everything and options.slice is None:
-        options.slice = run_slices.slice_of_head(run_slices.count(run_slices.read()))
     if options.is_strict or os.environ.get("PRESENCED_WERROR"):
         cmake_options["release"].append("-DCMAKE_COMPILE_WARNING_AS_ERROR=ON")
     has_store_tests = options.all or any(
@@ -168,7 +232,9 @@ def run_tests(options: argparse.Namespace) -> list[Result]:
     if is_everything:
         return run_every_slice(options, jobs)
     if has_jobs:
-        return run_with_one_slice(options, jobs)
+        return run_as_ci(options, jobs) if options.ci else run_one_slice(options.slice, jobs)
+    if options.changed is not None:
+        return run_for_change(options)
     return run_named(options) if options.words or options.fast else run_first_level()
 
 
@@ -181,6 +247,8 @@ def main() -> int:
     options = parse()
     if options.list:
         print_list()
+    elif options.plan:
+        print_plan(options)
     elif options.slices:
         run_times.print_slices(run_slices.read())
     elif options.refresh_times:

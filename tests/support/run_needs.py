@@ -18,6 +18,8 @@ PRESETS = {"asan": 10, "tsan": 150}
 RELEASES = {f"0.{minor}.0": commit for minor, commit in enumerate(released.RELEASES, 1)}
 SETUP_S = PACKAGE_SETS | PRESETS | {version: 0 if commit == released.PREVIOUS else 70
                                     for version, commit in RELEASES.items()}
+# The same without the fixed part, which has these two builds anyway.
+ALONE_SETUP_S = SETUP_S | {"asan": 200} | dict.fromkeys(RELEASES, 70)
 OTHERS = ("presenced_tomorrow", "presenced_later", "presenced_libc", "failing_sync", "prober",
           "passing_time", "judge")  # programs that scenarios want beside ours
 installed: set[str] = set()

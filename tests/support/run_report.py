@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """The results of tests/run, and how they are shown: failures, a line for each part, junit.xml."""
+import sys
 import time
 from collections.abc import Iterable
 from dataclasses import dataclass
@@ -67,6 +68,7 @@ def explain(result: Result) -> None:
         print(f"    log:   {result.log.relative_to(ROOT)}")
     if result.again:
         print(f"    again: {result.again}")
+    sys.stdout.flush()
 
 
 def counts(results: list[Result]) -> str:

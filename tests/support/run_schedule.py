@@ -40,9 +40,9 @@ def run_script(job: Job, arguments: Sequence[str] = (), limit_s: float = 0) -> l
 
 def side_by_side(jobs: list[Job],
                  run: Callable[[Job], list[Result]] = run_script) -> Iterator[Outcome]:
-    """Yields each script as it ends. The longest start first. Each has addresses of its own."""
+    """Yields each script as it ends. Within a turn, the longest start first."""
     capacity = CORES + 1
-    waiting = sorted(jobs, key=lambda job: -job.time.seconds)
+    waiting = sorted(jobs, key=lambda job: (job.turn, -job.time.seconds))
     running: dict[Future[list[Result]], Job] = {}
     with ThreadPoolExecutor(len(jobs) or 1) as pool:
         while waiting or running:

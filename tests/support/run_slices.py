@@ -41,6 +41,7 @@ class Job:
     script: Path | None = None
     cases: list[str] = field(default_factory=list)  # empty: all that are not omitted
     omitted: dict[str, str] = field(default_factory=dict)  # reasons by case
+    turn: int = 0  # a job with a lower one starts earlier
 
     @property
     def part(self) -> str:

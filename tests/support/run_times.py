@@ -5,7 +5,7 @@ A job stays in its slice until the slice is too long, so a refresh moves few job
 """
 
 import collections
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 
 import run_lists
 import run_slices
@@ -15,15 +15,15 @@ from run_schedule import share_of
 from run_slices import FIXED, Entry, Job
 from run_tasks import TASKS
 
-# .ci/run must end within 30 minutes on two cores, without caches. The fixed part takes 15.
+# With the fixed part, that is 30 minutes. The rest of run_plan.CI_LIMIT_S is for the changes.
 SLICE_LIMIT_S = 14 * 60
 CORES, SCRIPTS_AT_ONCE = 2, 3
 
 
-def estimate(jobs: list[Job]) -> float:
+def estimate(jobs: list[Job], setup_s: Mapping[str, int] = SETUP_S) -> float:
     """The seconds that these jobs add to the fixed part."""
     scripts = [job for job in jobs if job.script]
-    return (sum(SETUP_S[need] for need in set().union(*(job.needs for job in jobs)))
+    return (sum(setup_s[need] for need in set().union(*(job.needs for job in jobs)))
             + sum(job.time.seconds for job in jobs if not job.script)
             + max([sum(job.time.cpu_s for job in scripts) / CORES,
                    sum(job.time.seconds * share_of(job, SCRIPTS_AT_ONCE)

@@ -17,6 +17,7 @@ from cases import Skip, case, expect
 from login import jabber
 from network import Network
 from server import ROOT
+from tools.folder_lock import locked_folder
 from tools.manual import commands
 
 HOST, PAGE = "trial.example.com", "start/jabber.md#"
@@ -103,4 +104,5 @@ def another_computer_logs_in_and_is_captured():
 
 
 if __name__ == "__main__":
-    sys.exit(cases.main())
+    with locked_folder(ROOT / "build/tests/demo"):  # the scenario demo uses the same demo
+        sys.exit(cases.main())

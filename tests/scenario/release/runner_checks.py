@@ -2,10 +2,12 @@
 # SPDX-License-Identifier: Apache-2.0
 """Planted faults that the test suite itself must report: crashes, undefined behaviour and skips.
 
-Also the runner's slices, its repeats after a time-out, and the progress of --release."""
+Also the runner's slices and areas, its choice for a change, its repeats after a time-out, and the
+progress of --release."""
 
 import contextlib
 import dataclasses
+import io
 import json
 import os
 import re
@@ -14,21 +16,24 @@ import sys
 import tempfile
 import textwrap
 import threading
-from pathlib import Path
+from pathlib import Path, PurePath
 from xml.etree import ElementTree
 
 SUPPORT = Path(__file__).resolve().parents[2] / "support"
 sys.path.insert(0, str(SUPPORT))
 import cases
+import run_areas
+import run_changed
 import run_ci
 import run_commands
 import run_lists
+import run_plan
 import run_schedule
 import run_slices
 import run_times
-from cases import case, expect
+from cases import case, expect, wait_for
 from run_report import Result, Time, benchmark, needs_all, read_junit, write_junit
-from run_slices import Entry, Job
+from run_slices import FIXED, Entry, Job
 from server import ROOT
 
 SCRIPT = f"""
@@ -311,17 +316,144 @@ def a_release_continues_with_what_has_not_passed():
         expect(not progress("two").has(good), "another commit's result counts for a release")
 
 
+def commit(root):
+    for words in (["init", "-q"], ["add", "-A"], ["commit", "-q", "--allow-empty", "-m", "a"]):
+        run_changed.git(root, "-c", "user.name=a", "-c", "user.email=a@example.org", *words)
+
+
 @case
 def a_new_file_makes_another_tree():
     with tempfile.TemporaryDirectory() as folder:
-        git = ["git", "-C", folder, "-c", "user.name=a", "-c", "user.email=a@example.org"]
-        subprocess.run([*git, "init", "-q"], check=True)
-        subprocess.run([*git, "commit", "-q", "--allow-empty", "-m", "a"], check=True)
+        commit(folder)
         names = {run_ci.tree_name(Path(folder))}
         for text in ("one", "two"):
             Path(folder, "new.c").write_text(text)
             names.add(run_ci.tree_name(Path(folder)))
     expect(len(names) == 3, names)
+
+
+@case
+def every_folder_and_script_has_an_area():
+    faults = list(run_areas.read().faults(run_areas.product_files()))
+    expect(not faults, *faults)
+
+
+@case
+def wrong_lines_of_areas_are_named():
+    text = (run_lists.TESTS / "areas.txt").read_text()
+    for wrong, files, words in (
+        (text, [PurePath("node/new/a.c")], "no area has the folder node/new"),
+        (text.replace(" tsung", ""), [], "no area has the script tsung"),
+        (text + "rooms node/absent/", [], "no folder node/absent/"),
+        (text + "rooms absent*", [], "no script absent*"),
+        (text + "romos node/im/", [], "no folder tests/scenario/romos"),
+    ):
+        faults = list(run_areas.Areas(wrong).faults(files))
+        expect(len(faults) == 1 and words in faults[0], words, faults)
+
+
+@case
+def a_change_has_edited_renamed_removed_and_new_files():
+    with tempfile.TemporaryDirectory() as folder:
+        root = Path(folder)
+        for name in ("edited", "renamed", "removed", "same"):
+            (root / name).write_text(f"{name}\n" * 20)
+        commit(root)
+        (root / "renamed").rename(root / "new name")
+        (root / "removed").unlink()
+        (root / "binary").write_bytes(bytes(9))
+        commit(root)
+        expect(not run_changed.since("HEAD", root))
+        (root / "edited").write_text("other\n" * 50)
+        (root / "untracked").write_text("one\n")
+        change = {str(file): weight for file, weight in run_changed.since("HEAD~", root).items()}
+        expect(sorted(change, key=lambda name: (change[name], name))
+               == ["binary", "new name", "untracked", "removed", "edited"], change)
+        for name in ("older", "newer"):
+            commit(root)
+            (root / name).write_text("one\n")
+        commit(root)
+        recent = run_changed.recent(root)
+        expect(recent[PurePath("newer")] > recent[PurePath("older")] > 0, recent)
+
+
+def scripts_for(weights):
+    rounds = run_plan.rounds(run_slices.read(), {PurePath(f): w for f, w in weights.items()})
+    jobs = [job for jobs in rounds for job in jobs]
+    expect([job.turn for job in jobs] == list(range(1, len(jobs) + 1)), "not in their turns")
+    return list(dict.fromkeys(job.script.stem for job in jobs))
+
+
+@case
+def a_change_selects_its_areas_and_the_likeliest_first():
+    found = scripts_for({"node/sip/registrar/a.c": 1})
+    expect(set(found) == {script.stem for script in run_areas.read().scripts["sip"]}, found)
+    found = scripts_for({"node/sip/core/calendar.c": 1})
+    expect(found[0] == "calendar_presence", found)
+    for sip, console in ((100, 1), (1, 100)):
+        found = scripts_for({"node/sip/a.c": sip, "admin/console/a.c": console})
+        expect(found[0].startswith("console") == (console > sip), found)
+    expect(not scripts_for({"tests/unit/base/test_a.c": 1, "tests/support/unit.h": 1}))
+
+
+@case
+def a_changed_script_or_fixture_selects_its_users():
+    for file, scripts in (("scenario/rooms/rooms_large.py", {"rooms_large"}),
+                          ("support/peering/mesh_client.py", {"peering_walk"}),  # indirectly
+                          ("support/failover/pairs.py", {"old_copies", "pair_votes"}),
+                          ("scenario/sip/sipp/new.xml", {"sip_failover", "runner_checks"}),
+                          ("scenario/rooms/removed.py", set())):
+        found = scripts_for({f"tests/{file}": 1})
+        expect(set(found) == scripts, file, found)
+
+
+@case
+def ci_adds_what_fits_and_repeats_nothing():
+    def keys(jobs):
+        return [(job.name, job.slice) for job in jobs]
+
+    jobs = run_slices.jobs(run_slices.read())
+    scripts = [job for job in jobs if job.script and job.part != "sanitized"]
+    change = {PurePath("base/util/a.c"): 1}
+    for number in (FIXED, 1, run_slices.count(run_slices.read())):
+        plan = run_plan.for_ci(jobs, number, change)
+        expect(plan.changed and plan.left_out and plan.seconds <= run_plan.CI_LIMIT_S, number)
+        planned = keys(plan.jobs + plan.left_out)
+        expect(len(planned) == len(set(planned)) and set(planned) >= set(keys(scripts)), number)
+        turns = [job.turn for job in plan.jobs]
+        expect(turns == sorted(turns), turns)
+    expect(plan == run_plan.for_ci(jobs, number, change), "another plan for the same change")
+    needy = dataclasses.replace(plan.changed[0], needs={"kubernetes"})
+    expect(plan._replace(changed=[needy]).seconds > plan._replace(changed=plan.changed[:1]).seconds)
+
+
+@case
+def no_slice_makes_ci_too_long():
+    fixed = [job for job in run_slices.jobs(run_slices.read()) if job.slice == FIXED]
+    for number, jobs in run_times.by_slice(run_slices.read()).items():
+        seconds = run_plan.Plan(fixed, [], jobs, []).seconds
+        expect(seconds <= 45 * 60, number, seconds)
+
+
+@case
+def a_lower_turn_starts_before_a_longer_job():
+    jobs = [Job(str(turn), 1, [Entry("a", 1, Time(turn, 2 * turn))], set(), turn=turn)
+            for turn in (2, 3, 1)]  # they compile, so each runs alone
+    ended = [job.turn for job, _ in run_schedule.side_by_side(jobs, lambda job: [])]
+    expect(ended == [1, 2, 3], ended)
+
+
+@case
+def a_failure_is_printed_while_its_script_runs():
+    bodies = {"a": "cases.expect(False)",
+              "b": "cases.wait_for('end', lambda: not runs.exists(), 60)"}
+    with planted(bodies) as job, contextlib.redirect_stdout(io.StringIO()) as output:
+        thread = threading.Thread(target=run_schedule.run_script, args=(job,))
+        thread.start()
+        wait_for("the failure", lambda: f"failing: {job.name}.a;" in output.getvalue(), 30)
+        expect(thread.is_alive())
+        job.script.with_name("runs").unlink()
+        thread.join()
 
 
 if __name__ == "__main__":
