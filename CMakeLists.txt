@@ -112,9 +112,6 @@ if(cli_sources)
                           PkgConfig::ARCHIVE PkgConfig::SSH PkgConfig::CURL)
 endif()
 
-if(CMAKE_BUILD_TYPE STREQUAL "Debug") # unoptimized, the vector code is slower than the scalar code
-    set_source_files_properties(proto/auth/pbkdf2_lanes.c PROPERTIES COMPILE_OPTIONS -O2)
-endif()
 include(deploy/cmake/unity.cmake)
 include(deploy/cmake/install.cmake)
 

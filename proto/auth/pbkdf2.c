@@ -14,8 +14,6 @@
 #include <openssl/sha.h>
 #include <stdlib.h>
 
-#include "proto/auth/pbkdf2_lanes.h"
-
 /* In each context the chaining words come first, and a compression changes nothing else. */
 union pbkdf2_state {
     SHA_CTX sha1;
@@ -26,6 +24,13 @@ static_assert(offsetof(SHA_CTX, h0) == 0 && offsetof(SHA_CTX, h4) == 16, "words 
 static_assert(offsetof(SHA256_CTX, h) == 0 && offsetof(SHA512_CTX, h) == 0, "words first");
 
 enum { BLOCK_MAX = SHA512_CBLOCK };
+
+struct pbkdf2_work {
+    /* The chaining words after the padded key block, in native word and byte order. */
+    uint8_t inner[PBKDF2_OUT_MAX];
+    uint8_t outer[PBKDF2_OUT_MAX];
+    uint8_t sum[PBKDF2_OUT_MAX]; /* the XOR of the U values so far; big-endian */
+};
 
 static void start_sha1(union pbkdf2_state *state)
 {
@@ -114,14 +119,14 @@ static void pbkdf2_write_words(const struct pbkdf2_kind *kind, const union pbkdf
 }
 
 /* Runs all iterations but the first. */
-static void pbkdf2_iterate(const struct pbkdf2_kind *kind, struct pbkdf2_lane *lane,
+static void pbkdf2_iterate(const struct pbkdf2_kind *kind, struct pbkdf2_work *work,
                            uint32_t iterations)
 {
     /* Each hash input is one key block and one digest, so its padding and length are
      * constant. */
     uint8_t block[BLOCK_MAX] = {0};
     const size_t bits = (kind->block_size + kind->size) * 8;
-    memcpy(block, lane->sum, kind->size);
+    memcpy(block, work->sum, kind->size);
     block[kind->size] = 0x80;
     block[kind->block_size - 2] = (uint8_t)(bits >> 8);
     block[kind->block_size - 1] = (uint8_t)(bits & 0xff);
@@ -129,14 +134,14 @@ static void pbkdf2_iterate(const struct pbkdf2_kind *kind, struct pbkdf2_lane *l
     union pbkdf2_state state;
     kind->start(&state);
     for (uint32_t i = 1; i < iterations; i++) {
-        memcpy(&state, lane->inner, kind->size);
+        memcpy(&state, work->inner, kind->size);
         kind->compress(&state, block);
         pbkdf2_write_words(kind, &state, block);
-        memcpy(&state, lane->outer, kind->size);
+        memcpy(&state, work->outer, kind->size);
         kind->compress(&state, block);
         pbkdf2_write_words(kind, &state, block);
         for (size_t k = 0; k < kind->size; k++)
-            lane->sum[k] ^= block[k];
+            work->sum[k] ^= block[k];
     }
     OPENSSL_cleanse(&state, sizeof(state));
     OPENSSL_cleanse(block, sizeof(block));
@@ -144,7 +149,7 @@ static void pbkdf2_iterate(const struct pbkdf2_kind *kind, struct pbkdf2_lane *l
 
 /* Runs the first iteration, and precomputes the inner and outer states for the others. */
 static void pbkdf2_begin(const struct pbkdf2_kind *kind, struct span password, struct span salt,
-                         struct pbkdf2_lane *lane)
+                         struct pbkdf2_work *work)
 {
     assert(salt.size <= PBKDF2_SALT_MAX);
     uint8_t key[BLOCK_MAX] = {0};
@@ -157,9 +162,9 @@ static void pbkdf2_begin(const struct pbkdf2_kind *kind, struct span password, s
     if (salt.size)
         memcpy(first, salt.ptr, salt.size);
     first[salt.size + 3] = 1; /* INT(1) */
-    HMAC(kind->md(), key, (int)kind->block_size, first, salt.size + 4, lane->sum, NULL);
-    absorb_key(kind, key, 0x36, lane->inner);
-    absorb_key(kind, key, 0x5c, lane->outer);
+    HMAC(kind->md(), key, (int)kind->block_size, first, salt.size + 4, work->sum, NULL);
+    absorb_key(kind, key, 0x36, work->inner);
+    absorb_key(kind, key, 0x5c, work->outer);
     OPENSSL_cleanse(key, sizeof(key));
 }
 
@@ -172,7 +177,7 @@ void pbkdf2_derive(enum pbkdf2_hash hash, struct span password, struct span salt
                    uint32_t iterations, uint8_t *out)
 {
     const struct pbkdf2_kind *kind = &pbkdf2_kinds[hash];
-    struct pbkdf2_lane lane;
+    struct pbkdf2_work work;
     assert(iterations >= 1);
     if (pbkdf2_is_fips()) {
         if (PKCS5_PBKDF2_HMAC(password.size ? password.ptr : "", (int)password.size,
@@ -181,37 +186,8 @@ void pbkdf2_derive(enum pbkdf2_hash hash, struct span password, struct span salt
             abort(); /* any other result could match a wrong password */
         return;
     }
-    pbkdf2_begin(kind, password, salt, &lane);
-    pbkdf2_iterate(kind, &lane, iterations);
-    memcpy(out, lane.sum, kind->size);
-    OPENSSL_cleanse(&lane, sizeof(lane));
-}
-
-static void pbkdf2_derive_in_lanes(enum pbkdf2_hash hash, const struct pbkdf2_ask *asks,
-                                   size_t count, uint32_t iterations)
-{
-    const struct pbkdf2_kind *kind = &pbkdf2_kinds[hash];
-    struct pbkdf2_lane lanes[PBKDF2_MANY];
-    assert(count <= PBKDF2_MANY && iterations >= 1);
-    for (size_t i = 0; i < count; i++)
-        pbkdf2_begin(kind, asks[i].password, asks[i].salt, &lanes[i]);
-    pbkdf2_lanes_iterate(hash, lanes, count, iterations);
-    for (size_t i = 0; i < count; i++)
-        memcpy(asks[i].out, lanes[i].sum, kind->size);
-    OPENSSL_cleanse(lanes, sizeof(lanes));
-}
-
-void pbkdf2_derive_many(enum pbkdf2_hash hash, const struct pbkdf2_ask *asks, size_t count,
-                        uint32_t iterations)
-{
-    const size_t width = pbkdf2_is_fips() ? 0 : pbkdf2_lanes_width(hash);
-    size_t i = 0;
-    /* Below three eighths of the lanes, the scalar code is faster. */
-    while (width > 0 && (count - i) * 8 >= width * 3) {
-        const size_t now = MIN(count - i, width);
-        pbkdf2_derive_in_lanes(hash, asks + i, now, iterations);
-        i += now;
-    }
-    for (; i < count; i++)
-        pbkdf2_derive(hash, asks[i].password, asks[i].salt, iterations, asks[i].out);
+    pbkdf2_begin(kind, password, salt, &work);
+    pbkdf2_iterate(kind, &work, iterations);
+    memcpy(out, work.sum, kind->size);
+    OPENSSL_cleanse(&work, sizeof(work));
 }

@@ -2,14 +2,12 @@
 /* PBKDF2 with HMAC-SHA-1, -256 or -512 for one block of output: Hi() of RFC 5802, 2.2.
  *
  * A custom loop over OpenSSL's compression functions. Every HMAC starts from precomputed inner
- * and outer states, so an iteration is only two compressions. With AVX-512, many passwords are
- * hashed in parallel lanes (pbkdf2_lanes.h). Measured on a Zen 5 with SHA extensions, in CPU ms
- * per password at 10,000 iterations:
+ * and outer states, so an iteration is only two compressions. Measured on a Zen 5 with SHA
+ * extensions, in CPU ms per password at 10,000 iterations:
  *
  *                        SHA-1   SHA-256   SHA-512   all three
  *   PKCS5_PBKDF2_HMAC     1.76      1.88      3.93        7.57
  *   pbkdf2_derive         0.80      0.83      2.50        4.13
- *   pbkdf2_derive_many    0.19      0.28      0.71        1.18
  *
  * tests/bench/README.md shows the effect on an import.
  *
@@ -23,7 +21,6 @@
 
 #define PBKDF2_SALT_MAX 64 /* bytes; enforced by an assertion */
 #define PBKDF2_OUT_MAX  64
-#define PBKDF2_MANY     16 /* passwords that fill the lanes of every hash */
 
 enum pbkdf2_hash {
     PBKDF2_SHA_1,
@@ -40,13 +37,3 @@ bool pbkdf2_is_fips(void);
 /* Writes pbkdf2_size(hash) bytes. iterations >= 1. */
 void pbkdf2_derive(enum pbkdf2_hash hash, struct span password, struct span salt,
                    uint32_t iterations, uint8_t *out);
-
-struct pbkdf2_ask {
-    struct span password, salt; /* borrowed */
-    uint8_t *out;
-};
-
-/* The same for many passwords: in parallel if the processor supports it, otherwise
- * sequentially. Fastest for multiples of PBKDF2_MANY. */
-void pbkdf2_derive_many(enum pbkdf2_hash hash, const struct pbkdf2_ask *asks, size_t count,
-                        uint32_t iterations);

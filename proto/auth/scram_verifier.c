@@ -63,51 +63,27 @@ static void verifier_make_keys(const uint8_t *salted, struct scram_verifier *v)
     OPENSSL_cleanse(client_key, sizeof(client_key));
 }
 
-/* Derives at most PBKDF2_MANY verifiers. */
-static void verifier_derive_some(enum scram_verifier_kind kind, struct scram_verifier_ask *asks,
-                                 size_t count, uint32_t iterations)
-{
-    struct saslprep_text prepared[PBKDF2_MANY];
-    struct pbkdf2_ask passwords[PBKDF2_MANY];
-    struct scram_verifier *verifiers[PBKDF2_MANY];
-    uint8_t salted[PBKDF2_MANY][PBKDF2_OUT_MAX];
-    size_t sound = 0;
-    for (size_t i = 0; i < count; i++) {
-        struct scram_verifier made = {
-            .kind = kind, .iterations = iterations, .salt_size = asks[i].salt.size};
-        asks[i].rc = scram_verifier_is_sound(&made)
-                         ? saslprep_apply(asks[i].password, &prepared[sound])
-                         : ERR_INVALID;
-        if (asks[i].rc < 0)
-            continue;
-        memcpy(made.salt, asks[i].salt.ptr, asks[i].salt.size);
-        *asks[i].verifier = made;
-        verifiers[sound] = asks[i].verifier;
-        passwords[sound] = (struct pbkdf2_ask){
-            span_of(prepared[sound].bytes, prepared[sound].size), asks[i].salt, salted[sound]};
-        sound++;
-    }
-    if (sound > 0) /* otherwise the kind may be invalid */
-        pbkdf2_derive_many(verifier_kinds[kind].hash, passwords, sound, iterations);
-    for (size_t i = 0; i < sound; i++)
-        verifier_make_keys(salted[i], verifiers[i]);
-    OPENSSL_cleanse(salted, sizeof(salted));
-    OPENSSL_cleanse(prepared, sizeof(prepared));
-}
-
-void scram_verifier_derive_many(enum scram_verifier_kind kind, struct scram_verifier_ask *asks,
-                                size_t count, uint32_t iterations)
-{
-    for (size_t i = 0; i < count; i += PBKDF2_MANY)
-        verifier_derive_some(kind, asks + i, MIN(count - i, PBKDF2_MANY), iterations);
-}
-
 int scram_verifier_derive(enum scram_verifier_kind kind, struct span password, struct span salt,
                           uint32_t iterations, struct scram_verifier *ret_verifier)
 {
-    struct scram_verifier_ask ask = {password, salt, ret_verifier, 0};
-    scram_verifier_derive_many(kind, &ask, 1, iterations);
-    return ask.rc;
+    struct scram_verifier made = {
+        .kind = kind, .iterations = iterations, .salt_size = salt.size};
+    struct saslprep_text prepared;
+    uint8_t salted[PBKDF2_OUT_MAX];
+
+    if (!scram_verifier_is_sound(&made))
+        return ERR_INVALID;
+    const int rc = saslprep_apply(password, &prepared);
+    if (rc >= 0) {
+        memcpy(made.salt, salt.ptr, salt.size);
+        pbkdf2_derive(verifier_kinds[kind].hash, span_of(prepared.bytes, prepared.size), salt,
+                      iterations, salted);
+        verifier_make_keys(salted, &made);
+        *ret_verifier = made;
+    }
+    OPENSSL_cleanse(salted, sizeof(salted));
+    OPENSSL_cleanse(&prepared, sizeof(prepared));
+    return rc;
 }
 
 bool scram_verifier_matches(const struct scram_verifier *v, struct span password)

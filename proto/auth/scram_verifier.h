@@ -57,17 +57,6 @@ void scram_verifier_hash(enum scram_verifier_kind kind, struct span bytes, uint8
 int scram_verifier_derive(enum scram_verifier_kind kind, struct span password, struct span salt,
                           uint32_t iterations, struct scram_verifier *ret_verifier);
 
-struct scram_verifier_ask {
-    struct span password, salt;      /* borrowed */
-    struct scram_verifier *verifier; /* out, unless rc < 0 */
-    int rc;                          /* out: as scram_verifier_derive() returns */
-};
-
-/* The same for many, in less than a third of the time where the processor has wide
- * vectors (pbkdf2.h); best in multiples of PBKDF2_MANY. */
-void scram_verifier_derive_many(enum scram_verifier_kind kind, struct scram_verifier_ask *asks,
-                                size_t count, uint32_t iterations);
-
 /* Whether the password matches the verifier. Takes as long as deriving. */
 bool scram_verifier_matches(const struct scram_verifier *v, struct span password);
 

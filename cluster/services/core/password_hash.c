@@ -36,20 +36,17 @@ static void password_work(struct pool_job *job)
 {
     struct password_job *self = CONTAINER_OF(job, struct password_job, job);
     struct password_hash *rows = self->list->rows + self->first;
-    char salts[PASSWORD_HASH_ROWS_A_JOB][SCRAM_VERIFIER_SALT_SIZE];
-    struct scram_verifier_ask asks[PASSWORD_HASH_ROWS_A_JOB];
-    for (unsigned k = 0; k < SCRAM_VERIFIER_KINDS; k++) {
-        entropy_fill(salts, sizeof(salts));
-        for (size_t i = 0; i < self->count; i++)
-            asks[i] = (struct scram_verifier_ask){rows[i].password,
-                                                  span_of(salts[i], sizeof(salts[i])),
-                                                  &rows[i].verifiers[k], 0};
-        scram_verifier_derive_many((enum scram_verifier_kind)(k + 1), asks, self->count,
-                                   self->list->iterations);
+
+    for (size_t i = 0; i < self->count; i++) {
+        /* A password is invalid for all verifier kinds or for none. */
+        for (unsigned k = 0; k < SCRAM_VERIFIER_KINDS; k++) {
+            char salt[SCRAM_VERIFIER_SALT_SIZE];
+            entropy_fill(salt, sizeof(salt));
+            rows[i].rc = scram_verifier_derive((enum scram_verifier_kind)(k + 1),
+                                               rows[i].password, span_of(salt, sizeof(salt)),
+                                               self->list->iterations, &rows[i].verifiers[k]);
+        }
     }
-    /* A password is invalid for all verifier kinds or for none, so the last results suffice. */
-    for (size_t i = 0; i < self->count; i++)
-        rows[i].rc = asks[i].rc;
 }
 
 static void password_worked(struct message *message, void *owner)

@@ -10,15 +10,14 @@
 #include <stdint.h>
 
 #include "base/event/loop.h"
-#include "proto/auth/pbkdf2.h"
 #include "proto/auth/scram_verifier.h"
 
 struct password_hash_list; /* opaque: derivations in progress */
 struct pool;
 
 enum {
-    PASSWORD_HASH_ROWS_A_JOB = PBKDF2_MANY, /* 20 ms on the pool, 65 ms without SIMD */
-    PASSWORD_HASH_JOBS_MAX = 4              /* concurrent jobs per list */
+    PASSWORD_HASH_ROWS_A_JOB = 16, /* 65 ms on the pool */
+    PASSWORD_HASH_JOBS_MAX = 4     /* concurrent jobs per list */
 };
 
 struct password_hash {
