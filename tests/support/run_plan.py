@@ -16,7 +16,6 @@ from run_times import estimate
 # .ci/run must end within 45 minutes on two idle cores, with its builds. The rest is the margin.
 CI_LIMIT_S = 38 * 60
 FIRST_LEVEL_S = 390
-ROUND_S = 10 * 60
 
 
 class Plan(NamedTuple):
@@ -60,12 +59,14 @@ def for_ci(jobs: list[Job], number: int, change: Change) -> Plan:
 
 
 def rounds(entries: list[Entry], change: Change) -> list[list[Job]]:
-    """For --changed. A round installs what it needs, so the first failure waits for no more."""
+    """For --changed. A job with a new need begins a round, so no likelier job waits for that."""
     jobs = run_slices.first_level_jobs(entries) + run_slices.jobs(entries)
     found: list[list[Job]] = []
+    installed = {need for need, seconds in ALONE_SETUP_S.items() if not seconds}
     for job in run_changed.ranked(change, jobs, ALONE_SETUP_S):
-        if not found or rounds_s([*found[:-1], [*found[-1], job]])[-1] > ROUND_S:
+        if not found or job.needs - installed:
             found.append([])
+        installed |= job.needs
         found[-1].append(job)
     return found
 

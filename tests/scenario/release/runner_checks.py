@@ -381,6 +381,8 @@ def scripts_for(weights):
     rounds = run_plan.rounds(run_slices.read(), {PurePath(f): w for f, w in weights.items()})
     jobs = [job for jobs in rounds for job in jobs]
     expect([job.turn for job in jobs] == list(range(1, len(jobs) + 1)), "not in their turns")
+    for first, *others in rounds[:1]:
+        expect(all(job.needs <= first.needs | {"test"} for job in others), "it waits for a need")
     return list(dict.fromkeys(job.script.stem for job in jobs))
 
 
