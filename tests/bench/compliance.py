@@ -21,10 +21,9 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 import machine
 from cases import case, expect
-from cluster import Room
+from chat_load import make_load
 from compliance.postgresql import PostgreSQL
 from figures import FAULTS
-from load_run import Load
 from nodes import Nodes
 from server import ROOT
 from telephony.provisioning import ctl_json, findings
@@ -57,11 +56,6 @@ options, sys.argv[1:] = parser.parse_known_args()
 LOADS = {"paced": {"rate": options.rate}, "saturated": {"window": 4}}
 figures = {}
 started = contextlib.ExitStack()
-
-
-def make_load(nodes):
-    first = nodes.nodes[0]
-    return Load(Room(first.folder, first.build, first.pki / "ca.pem"), machine.CORES)
 
 
 class Site:

@@ -25,6 +25,7 @@ import cases
 from admin.jobs import add_directory, document, ended
 from cases import case, expect
 from login import tokens
+from recorded import figures, record
 from server import DOMAIN, PASSWORD, ROOT, Cluster, Server
 from users.slapd import MANAGER_DN, MANAGER_PASSWORD, PEOPLE, Slapd, person
 from wire import SASL
@@ -34,14 +35,8 @@ SYNC_FACTOR, SYNC_FLOOR_S, MEMORY_MB, LOGIN_FACTOR = 10, 60, 330, 1.5  # the tar
 LOGINS, ROUNDS = 250, 3
 ATTRIBUTES = ("entryUUID", "uid", "mail", "sn", "givenName", "initials", "displayName", "title",
               "manager", "departmentNumber", "telephoneNumber", "mobile", "homePhone", "pager")
-figures = {"users": USERS, "load_before": os.getloadavg()[0]}
+figures |= {"users": USERS, "load_before": os.getloadavg()[0]}
 to_close = contextlib.ExitStack()
-
-
-def record(**values):
-    figures.update(values)
-    for name, value in values.items():
-        print(f"# {name}: {value}", flush=True)
 
 
 def employee(n):

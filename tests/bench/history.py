@@ -26,9 +26,8 @@ import machine
 import regression
 from admin.jobs import document
 from cases import expect, wait_for
-from cluster import Room
+from chat_load import make_load
 from compliance.postgresql import PostgreSQL
-from load_run import Load
 from messages.archive_query import query
 from nodes import GROUP, Nodes
 from people import bare
@@ -78,11 +77,6 @@ def migrate(node: Server, dump: pathlib.Path, count: int) -> float:
     counts = json.loads(done.stdout)["counts"]["messages"]
     expect(counts["imported"] == count, counts)
     return took
-
-
-def make_load(nodes: Nodes) -> Load:
-    first = nodes.nodes[0]
-    return Load(Room(first.folder, first.build, first.pki / "ca.pem"), machine.CORES)
 
 
 def released_p99_ms(options: argparse.Namespace) -> float:

@@ -23,9 +23,8 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 import machine
 from cases import case, expect
-from cluster import Room
+from chat_load import make_load
 from figures import FAULTS
-from load_run import Load
 from nodes import GROUP, Nodes
 from server import DOMAIN, ROOT
 from users import cisco_database as cisco
@@ -39,11 +38,6 @@ parser = argparse.ArgumentParser(description=__doc__)
 parser.add_argument("--scale", type=float, default=1)
 parser.add_argument("--seconds", type=int, default=5, help="of the chat measurement")
 options, sys.argv[1:] = parser.parse_known_args()
-
-
-def make_load(nodes):
-    first = nodes.nodes[0]
-    return Load(Room(first.folder, first.build, first.pki / "ca.pem"), machine.CORES)
 
 
 def address(number):

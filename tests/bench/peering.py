@@ -26,8 +26,10 @@ import occupant
 from cases import case, expect, wait_for
 from figures import FAULTS
 from machine import pss_kb, table_bytes, take_files
+from peering.moves import insert_users
 from peering.peers import RelayedServer, add_peer, peer, peers_of, wait_drained, wait_state
 from people import sync
+from recorded import figures, record
 from server import DOMAIN, ROOT, Server
 from wire import signed_in
 
@@ -44,15 +46,9 @@ CHATTERS, WINDOW = 400, 16
 MESH_USERS = 100  # of each cluster
 OPTIONS = "log:\n  level: warn\nlimits:\n  connections_per_address_max: 0\n"
 STORED_KEY, SERVER_KEY = map(accounts.base64_text, accounts.verifier())
-figures = {"load_before": os.getloadavg()[0]}
+figures |= {"load_before": os.getloadavg()[0]}
 names = (f"c{n}" for n in itertools.count(1))
 pki = []
-
-
-def record(**values):
-    figures.update(values)
-    for name, value in values.items():
-        print(f"# {name}: {value}", flush=True)
 
 
 def new_node(stack, kind=Server, extra=OPTIONS):
@@ -154,16 +150,6 @@ def message_cost_and_round_trip():
         delayed_share=round(far["rate"] / near["rate"], 2),
     )
     expect(figures["cpu_factor"] <= CPU_FACTOR and figures["delayed_share"] >= DELAYED_SHARE)
-
-
-def insert_users(node, prefix, count):
-    rows = "".join(
-        f"{prefix}{n},First{n % 997},Last{n % 9973},{prefix}{n}@mail.test,+1 555 {n:07}\n"
-        for n in range(count)
-    )
-    file = node.folder / "people.csv"
-    file.write_text("USER ID,FIRST NAME,LAST NAME,MAIL ID,TELEPHONE NUMBER\n" + rows)
-    node.ctl("bulk", "insert", file)
 
 
 def footprint(node):

@@ -21,6 +21,7 @@ import cases
 import machine
 import postgres
 from cases import case, expect, wait_for
+from recorded import figures, record
 from server import DOMAIN, ROOT, Cluster
 from sip.kamailio import Kamailio
 from sip.sip_site import add_gateway
@@ -47,17 +48,11 @@ request_route {{
     t_release();
 }}
 """
-figures = {
+figures |= {
     "users": USERS,
     "load_before": os.getloadavg()[0],
     "machine": machine.describe(("kamailio", "postgresql-15", "sip-tester")),
 }
-
-
-def record(**values):
-    figures.update(values)
-    for name, value in values.items():
-        print(f"# {name}: {value}", flush=True)
 
 
 @contextlib.contextmanager

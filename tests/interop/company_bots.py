@@ -20,6 +20,7 @@ from clusterwork import online, resume
 from company.deployment import Company
 from server import Cluster
 from tools.manual import adapted, commands, section, yaml_block
+from tools.probe import listens
 from wire import CLIENT, SM, show
 
 LIMIT_S = 60
@@ -52,11 +53,6 @@ def running(log, *command, env=None):
 def running_on(machine, command):
     return running(machine.folder / "program.log", *machine.inside, *command.split(),
                    env=machine.environment)
-
-
-def listens(address, port):
-    with socket.socket() as probe:
-        return probe.connect_ex((address, port)) == 0
 
 
 @case

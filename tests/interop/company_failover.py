@@ -8,7 +8,6 @@ import os
 import pathlib
 import random
 import re
-import signal
 import sys
 import time
 
@@ -18,6 +17,7 @@ from cases import case, expect, wait_for
 from company.company_chat import WITHOUT_COUNTS, Chat, session_number
 from company.deployment import Company
 from company.stock_client import COMMANDS, LIMIT_S
+from failover.outage import frozen
 from telephony.provisioning import ctl_json
 
 # A run without arguments, as in CI, has a fixed seed.
@@ -62,13 +62,8 @@ def reboot(_company, node):
     node.start()
 
 
-@contextlib.contextmanager
 def hang(_company, node):
-    node.process.send_signal(signal.SIGSTOP)
-    try:
-        yield
-    finally:
-        node.process.send_signal(signal.SIGCONT)
+    return frozen(node)
 
 
 @contextlib.contextmanager

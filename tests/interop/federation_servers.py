@@ -11,19 +11,13 @@ import cases
 import occupant
 from cases import case, expect
 from peering import federated_cases
-from peering.federated import LIMIT_S, Client, Ejabberd, Presenced, Prosody, dns_of, records
+from peering.federated import (LIMIT_S, Client, Ejabberd, FederatedCluster, Prosody,
+                               dns_of, records)
 from peering.federated_cases import WANTS_TUNE, hear, word
 from people import presence_of
-from server import PASSWORD, Cluster
+from server import PASSWORD
 from sip import remote_watchers
 from wire import CLIENT, SM, Wire, show
-
-
-class FederatedCluster(Cluster):
-    def fresh(self, name=None, **options):
-        pki = self.nodes[0].pki if self.nodes else None
-        self.nodes.append(Presenced(name=name or f"n{len(self.nodes) + 1}", pki=pki, **options))
-        return self.nodes[-1]
 
 
 @contextlib.contextmanager

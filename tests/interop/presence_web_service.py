@@ -14,6 +14,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 import zeep
 from cases import case, expect, wait_for
+from failover.outage import close_together
 from login import tokens
 from lxml import etree
 from server import DOMAIN, PASSWORD, Cluster
@@ -39,13 +40,6 @@ def cluster():
         tokens.wait_for_keys(node)
         setting("pws.callback_networks", pws.CALLBACK_ADDRESS)
     return shared[0]
-
-
-def close():
-    for one in shared:
-        for node in one.living():
-            node.begin_stop()
-        one.close()
 
 
 def setting(name, value):
@@ -577,4 +571,4 @@ def presence_works_without_a_quorum():
 
 
 if __name__ == "__main__":
-    sys.exit(cases.main(close))
+    sys.exit(cases.main(lambda: close_together(shared)))

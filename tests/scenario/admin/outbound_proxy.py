@@ -5,7 +5,6 @@
 import contextlib
 import functools
 import pathlib
-import socket
 import subprocess
 import sys
 import urllib.parse
@@ -19,6 +18,7 @@ from messages.push_providers import KEY_ID, TEAM, TOPIC, Providers
 from occupant import form
 from server import DOMAIN, Server, free_address
 from sip.calendars import Graph
+from tools.probe import listens
 from wire import signed_in
 
 PORT, SECRET = 3128, "proxy-secret"
@@ -34,11 +34,7 @@ class Tinyproxy:
             f'LogFile "{self.log}"\n'
         )
         self.process = subprocess.Popen(["/usr/bin/tinyproxy", "-d", "-c", config])
-        wait_for("tinyproxy", self.listens, 60)
-
-    def listens(self):
-        with socket.socket() as probe:
-            return probe.connect_ex((self.address, PORT)) == 0
+        wait_for("tinyproxy", lambda: listens(self.address, PORT), 60)
 
     def tunnels(self, url):
         return self.log.read_text().count(f"CONNECT {urllib.parse.urlsplit(url).netloc} ")

@@ -32,11 +32,6 @@ LIMIT_S = 90
 shared = []
 
 
-def close():
-    for made in shared:
-        made.close()
-
-
 def fill(made, count=COUNT):
     """Bob gets offline messages, and every node writes them to table files."""
     first = made.nodes[0]
@@ -475,4 +470,4 @@ def a_backup_that_failed_verification_stays_marked():
 
 
 if __name__ == "__main__":
-    sys.exit(cases.main(close))
+    sys.exit(cases.main())

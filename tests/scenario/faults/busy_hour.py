@@ -12,20 +12,13 @@ import time
 
 sys.path[:0] = [str(pathlib.Path(__file__).resolve().parents[2] / n) for n in ("support", "bench")]
 import cases
-import machine
 import workday_bursts
 from cases import case, expect, wait_for
-from cluster import Room
-from load_run import Load
+from chat_load import make_load
 from nodes import Nodes
 from sip.sip_site import metric
 
 GROUP, USERS = 30, 120
-
-
-def make_load(nodes):
-    first = nodes.nodes[0]
-    return Load(Room(first.folder, first.build, first.pki / "ca.pem"), machine.CORES)
 
 
 def three_nodes():

@@ -14,6 +14,7 @@ from cases import case, expect, wait_for
 from clusterwork import REFUSED, says
 from login import tokens
 from peering import peers
+from peering.peers import add_user
 from release.upgrade_site import admin_call
 from server import ADMIN_PORT, DOMAIN, PASSWORD, Cluster, Server
 from sip.sip_site import setting
@@ -30,11 +31,6 @@ def start(node):
 @functools.cache
 def hq():
     return start(Server(name="hq", settings={"deletion.grace_days": "0"}))
-
-
-def add_user(name, *nodes, options=()):
-    for node in nodes:
-        node.ctl("user", "add", name, "--password-stdin", *options, stdin=PASSWORD.format(name))
 
 
 def console_session(node, name):

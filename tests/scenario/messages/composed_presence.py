@@ -6,7 +6,6 @@ server has died."""
 import contextlib
 import functools
 import pathlib
-import signal
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "support"))
@@ -14,6 +13,7 @@ import cases
 import events
 import occupant
 from cases import case, expect
+from failover.outage import frozen
 from peering.federated import Client, Presenced, Prosody, dns_of, records
 from peering.federated_cases import TUNE, WANTS_TUNE, open_room, wait_item, word
 from peering.peers import peer, subscribe, wait_drained
@@ -304,15 +304,6 @@ def a_call_shows_in_a_room_at_prosody():
         ann.until(lambda e: e.findtext(CLIENT + "body") == "last")
         expect(not any(map(occupant.is_subject, ann.passed)), "it has joined again")
         expect(all(occupant.nick(e) != "Ann" for e in ann.passed), "the former nick is used")
-
-
-@contextlib.contextmanager
-def frozen(node):
-    node.process.send_signal(signal.SIGSTOP)
-    try:
-        yield
-    finally:
-        node.process.send_signal(signal.SIGCONT)
 
 
 @case

@@ -32,7 +32,6 @@ from people import (
     ROSTER,
     bare,
     befriend,
-    close,
     condition,
     fence,
     online,
@@ -518,10 +517,5 @@ def channel_search():
         )
 
 
-def close_all():
-    close()
-    clusterwork.close()
-
-
 if __name__ == "__main__":
-    sys.exit(cases.main(close_all))
+    sys.exit(cases.main())

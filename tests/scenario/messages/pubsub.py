@@ -11,7 +11,7 @@ import cases
 import clusterwork
 from cases import case, expect
 from occupant import DATA, form
-from people import bare, close, condition, fence, online, people, server, with_settings
+from people import bare, condition, fence, online, people, server, with_settings
 from server import DOMAIN
 from wire import CLIENT, show
 
@@ -335,10 +335,5 @@ def subscriber_resumes_on_another_node():
     expect(events(reader) == ["item missed"], "after resumption")
 
 
-def close_all():
-    close()
-    clusterwork.close()
-
-
 if __name__ == "__main__":
-    sys.exit(cases.main(close_all))
+    sys.exit(cases.main())

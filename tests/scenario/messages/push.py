@@ -15,7 +15,7 @@ from cases import case, expect, wait_for
 from jwcrypto import jwk
 from messages.push_providers import FCM_PER_MINUTE, KEY_ID, TEAM, TOPIC, fcm_error
 from messages.push_site import (CALL, ERRORS, LIMIT_S, PUSH, RETRIED, SECRET, SERVICE, Phone,
-                                add_app, apns_options, close, clusters, enable, ids,
+                                add_app, apns_options, clusters, enable, ids,
                                 provider_options, world, write)
 from occupant import MUC, administrate, create, entered, hear, say, told
 from peering.peers import peer
@@ -560,4 +560,4 @@ def a_suspended_client_is_pushed_once_across_a_node_kill():
 
 
 if __name__ == "__main__":
-    sys.exit(cases.main(close))
+    sys.exit(cases.main())

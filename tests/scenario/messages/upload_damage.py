@@ -25,11 +25,6 @@ ROOMY_MIB, FULL_MIB = 8192, 1800  # uploads leave twice the reserve of 1 GiB
 shared = []
 
 
-def close():
-    for made in shared:
-        made.close()
-
-
 def cluster():
     if not shared:
         shared.append(Cluster(3))
@@ -283,4 +278,4 @@ def files_of_release_0_3_0_get_a_checksum():
 
 
 if __name__ == "__main__":
-    sys.exit(cases.main(close))
+    sys.exit(cases.main())

@@ -15,6 +15,7 @@ import occupant
 from cases import case, expect, wait_for
 from messages import uploads
 from messages.temporary_watcher import Watcher
+from peering.moves import arriving
 from peering.peers import (RelayedServer, add_peer, peer, peers_of, subscribe, wait_drained,
                            wait_state)
 from people import bare, bodies, chat, condition, fence, presence_of, presences, roster, state
@@ -45,23 +46,11 @@ def pair():
     return east, west
 
 
-def close():
-    for node in nodes:
-        node.close()
-
-
 def new_user(node, role):
     name = f"{role}{uuid.uuid4().hex[:6]}"
     node.ctl("user", "add", name, "--password-stdin", stdin=PASSWORD.format(name))
     wait_drained(node)
     return name
-
-
-def arriving(node, name):
-    """A client that has yet to read what its initial presence brings."""
-    wire = signed_in(node, name, has_presence=False)
-    wire.send("<presence/>")
-    return wire
 
 
 def name_of(wire):
@@ -585,4 +574,4 @@ def an_outage_queues_bounces_and_heals():
 
 
 if __name__ == "__main__":
-    sys.exit(cases.main(close))
+    sys.exit(cases.main())

@@ -33,11 +33,6 @@ def pair():
     return nodes
 
 
-def close():
-    for node in nodes:
-        node.close()
-
-
 def settle():
     east, west = pair()
     for node, other in ((east, west), (west, east)):
@@ -299,4 +294,4 @@ def sync_waits_for_a_new_link_but_not_for_a_peer_that_is_down():
 
 
 if __name__ == "__main__":
-    sys.exit(cases.main(close))
+    sys.exit(cases.main())

@@ -19,6 +19,7 @@ import cases
 from cases import case, expect, wait_for
 from login import tokens
 from peering import peers
+from peering.peers import add_user
 from server import DOMAIN, PASSWORD, Server
 from sip import agent as sip
 from telephony import epas
@@ -70,11 +71,6 @@ site = Site()
 def opened() -> tuple[Server, Server, Server]:
     site.open()
     return site.hq, site.eu, site.t1
-
-
-def add_user(name: str, *nodes: Server, options: tuple[str, ...] = ()) -> None:
-    for node in nodes:
-        node.ctl("user", "add", name, "--password-stdin", *options, stdin=PASSWORD.format(name))
 
 
 def xmpp_answer(mechanism: str, response: str) -> str:

@@ -10,7 +10,7 @@ import uuid
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "support"))
 import cases
 from cases import case, expect, wait_for
-from peering.moves import archived_body, give_archive, insert_users, move_of
+from peering.moves import archived_body, arriving, give_archive, insert_users, move_of
 from peering.peers import (RelayedServer, add_peer, back_up, link, peer, peers_of, restore_in_place,
                            subscribe, wait_drained, wait_state)
 from people import bare, bodies, condition, fence, presence_of, presences, roster, sync
@@ -48,12 +48,6 @@ def new_user(node, role, messages=0):
     give_archive(node, name, messages)
     wait_drained(node)
     return name
-
-
-def arriving(node, name):
-    wire = signed_in(node, name, has_presence=False)
-    wire.send("<presence/>")
-    return wire
 
 
 def has_account(node, name):

@@ -38,11 +38,6 @@ def pair():
     return nodes
 
 
-def close():
-    for node in nodes:
-        node.close()
-
-
 def heal():
     """Both directions work and are idle, and the settings are as at the start."""
     east, west = pair()
@@ -528,4 +523,4 @@ def an_erasure_reaches_fetched_copies_and_a_former_home():
 
 
 if __name__ == "__main__":
-    sys.exit(cases.main(close))
+    sys.exit(cases.main())

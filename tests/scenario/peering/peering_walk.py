@@ -17,6 +17,7 @@ import time
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "support"))
 import cases
 from cases import case, expect
+from faults.weighted_steps import step, steps
 from occupant import MUC
 from peering.mesh_checks import check_all
 from peering.mesh_site import Message, Site, bare
@@ -35,19 +36,10 @@ NAMES = (
     "ida",
 )  # few, so soon reused
 QUEUE_MAX = 10
-steps = {}  # a method of Walk: its weight
 
 
 class Impossible(Exception):
     """The step has nothing to act on, and has changed nothing."""
-
-
-def step(weight):
-    def register(method):
-        steps[method] = weight
-        return method
-
-    return register
 
 
 class Walk:

@@ -28,7 +28,7 @@ from jwcrypto.common import base64url_encode
 from messages import inbox
 from messages.archive_query import query, texts
 from messages.push_providers import Providers
-from messages.push_site import CALL, close, enable, world
+from messages.push_site import CALL, enable, world
 from peering.peers import peer
 from people import bare, chat, condition
 from server import DOMAIN, Server, openssl
@@ -625,4 +625,4 @@ def each_push_service_is_checked_separately() -> None:
 
 
 if __name__ == "__main__":
-    sys.exit(cases.main(close))
+    sys.exit(cases.main())

@@ -13,6 +13,7 @@ import zlib
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "support"))
 import cases
 from cases import Skip, case, expect, wait_for
+from failover.outage import close_together
 from server import Cluster, free_address
 from sip.agent import Agent, Message, pidf
 from sip.sip_site import add_gateway, metric, records, sip_users
@@ -32,13 +33,6 @@ def cluster():
         node.wait_clients()
     shared[0].wait_well()
     return shared[0]
-
-
-def close():
-    for one in shared:
-        for node in one.living():
-            node.begin_stop()
-        one.close()
 
 
 def friends(made):
@@ -266,4 +260,4 @@ def kills_under_sipp_load():
 
 
 if __name__ == "__main__":
-    sys.exit(cases.main(close))
+    sys.exit(cases.main(lambda: close_together(shared)))

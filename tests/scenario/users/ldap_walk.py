@@ -18,6 +18,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "support"))
 import cases
 import occupant
 from cases import case, expect, wait_for
+from faults.weighted_steps import step, steps
 from login import tokens
 from server import DOMAIN
 from users.identity_checks import Checks, expect_labels
@@ -32,19 +33,10 @@ SHORT_FORM, LONG_COUNT = (2214, 100), 400
 NAMES = ("ann", "ben", "cat", "dan", "eve", "fay", "gus", "hal", "ida", "jon", "kim")
 GROUP_NAMES = ("Board", "Deals", "Legal")
 GRANTS_MAX = 12
-steps = {}  # a method of Walk: its weight
 
 
 class Impossible(Exception):
     """The step has nothing to act on, and has changed nothing."""
-
-
-def step(weight):
-    def register(method):
-        steps[method] = weight
-        return method
-
-    return register
 
 
 class Walk:

@@ -16,6 +16,7 @@ from cases import case, expect, wait_for
 from server import DOMAIN, Cluster, Server, make_certificate
 from telephony.provisioning import (Axl, Telephony, add_app_user, findings, get_xml, im_servers,
                                     uds_url, web_session)
+from tools.probe import listens
 
 
 def wait_status(node, status):
@@ -26,11 +27,6 @@ def wait_status(node, status):
         del node.notified[: node.notified.index(notice) + 1]
 
 
-def is_open(node, port):
-    with socket.socket() as probe:
-        return probe.connect_ex((node.address, port)) == 0
-
-
 @case
 def ready_before_cluster_init():
     with contextlib.closing(Server()) as node, web_session(node) as session:
@@ -39,7 +35,7 @@ def ready_before_cluster_init():
         expect(session.get(uds_url(node, "version"), timeout=60).status_code == 503)
         node.ctl("cluster", "init", "--domain", DOMAIN)  # at once: the admin socket listens
         wait_status(node, f"serving {DOMAIN}")
-        expect(not is_open(node, 6970), "plain HTTP is on by default")
+        expect(not listens(node.address, 6970), "plain HTTP is on by default")
 
 
 @case
@@ -85,7 +81,7 @@ def a_telephony_node_serves_no_im():
         web_session(node) as session,
     ):
         node.start()
-        ports = [p for p in (5222, 5223, 5275, 5443, 6970, 6972, 8443) if is_open(node, p)]
+        ports = [p for p in (5222, 5223, 5275, 5443, 6970, 6972, 8443) if listens(node.address, p)]
         expect(ports == [6970, 6972, 8443], ports)
         soap = session.post(
             f"https://{node.address}:8443/EPASSoap/service", data="<a/>", timeout=60

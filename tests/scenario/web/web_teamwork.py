@@ -57,11 +57,6 @@ def node() -> Server:
     return n1
 
 
-def users(*names: str) -> list[str]:
-    node().add_users(*names)
-    return [f"{name}@{DOMAIN}" for name in names]
-
-
 @contextlib.contextmanager
 def page_of(user: str) -> Iterator[Any]:
     with browser().open_url(chat.url(node().address)) as page:
@@ -111,7 +106,7 @@ def was_notified(page: Any, wanted: list[str]) -> None:
 
 @case
 def a_mention_reaches_exactly_the_people_meant() -> None:
-    first, second, author, _ = users("kim1", "kim2", "author", "lead")
+    first, second, author, _ = chat.new_users(node(), "kim1", "kim2", "author", "lead")
     for name in ("kim1", "kim2"):
         node().ctl("user", "update", name, "--display-name", "김민수")
     lead = signed_in(node(), "lead")
@@ -159,7 +154,7 @@ def a_mention_reaches_exactly_the_people_meant() -> None:
 
 @case
 def pins_saved_messages_and_files_follow_the_archive() -> None:
-    reader, _ = users("reader", "writer")
+    reader, _ = chat.new_users(node(), "reader", "writer")
     writer = signed_in(node(), "writer")
     room = room_with(writer, "Decisions", reader)
     decision = post(writer, room, "We ship on Friday")
@@ -200,7 +195,7 @@ def pins_saved_messages_and_files_follow_the_archive() -> None:
 
 @case
 def changes_of_messages_that_are_not_loaded_reach_the_lists() -> None:
-    reader, _ = users("late", "reviser")
+    reader, _ = chat.new_users(node(), "late", "reviser")
     editor = signed_in(node(), "reviser")
     room = room_with(editor, "Changes", reader)
     url = f"https://{node().address}:5443/upload/{'a' * 32}/secret.txt"
@@ -233,7 +228,7 @@ def changes_of_messages_that_are_not_loaded_reach_the_lists() -> None:
 
 @case
 def typed_text_is_lost_only_on_request_or_with_the_login() -> None:
-    member, _ = users("typist", "holder")
+    member, _ = chat.new_users(node(), "typist", "holder")
     keeper = signed_in(node(), "holder")
     room = room_with(keeper, "Drafts", member, private=1)
     url = chat.url(node().address)
@@ -281,7 +276,7 @@ def typed_text_is_lost_only_on_request_or_with_the_login() -> None:
 
 @case
 def a_room_returns_after_an_undo() -> None:
-    member, _ = users("member", "keeper")
+    member, _ = chat.new_users(node(), "member", "keeper")
     keeper = signed_in(node(), "keeper")
     room = room_with(keeper, "Undone", member, private=1)
     with page_of("member") as page:
@@ -302,7 +297,7 @@ def a_room_returns_after_an_undo() -> None:
 
 @case
 def a_failed_upload_and_a_lost_file_are_named() -> None:
-    _, ann, bert = users("sender", "ann", "bert")
+    _, ann, bert = chat.new_users(node(), "sender", "ann", "bert")
     path = node().folder / "archive.zip"
     path.write_text("zip")
     with page_of("sender") as page:
@@ -327,7 +322,7 @@ def a_failed_upload_and_a_lost_file_are_named() -> None:
 
 @case
 def formatted_text_is_readable_in_other_clients() -> None:
-    _, peer = users("editor", "plain")
+    _, peer = chat.new_users(node(), "editor", "plain")
     plain = signed_in(node(), "plain")
 
     def arrives() -> str:
@@ -378,7 +373,7 @@ def formatted_text_is_readable_in_other_clients() -> None:
 
 @case
 def a_status_ends_and_quiet_hours_are_silent() -> None:
-    owl, _ = users("owl", "lark")
+    owl, _ = chat.new_users(node(), "owl", "lark")
     node().ctl("user", "link", "owl", "lark")
     lark, watcher = signed_in(node(), "lark"), StatusWatcher(node(), "lark", owl)
     phone = signed_in(node(), "owl", has_presence=False)
@@ -461,7 +456,7 @@ def look_at_the_screens(page: Any, language: str, room: str) -> None:
 
 @case
 def screens_in_english_korean_and_german() -> None:
-    viewer, _ = users("viewer", "planner")
+    viewer, _ = chat.new_users(node(), "viewer", "planner")
     planner = signed_in(node(), "planner")
     room = room_with(planner, "Cutover", viewer)
     post(planner, room, "We move on Saturday at 22:00.")

@@ -43,11 +43,6 @@ def node() -> Server:
     return n1
 
 
-def users(*names: str) -> list[str]:
-    node().add_users(*names)
-    return [f"{name}@{DOMAIN}" for name in names]
-
-
 @contextlib.contextmanager
 def page_of(user: str) -> Iterator[Any]:
     with browser().open_url(chat.url(node().address)) as page:
@@ -77,7 +72,7 @@ def sees_results(page: Any, within: str, wanted: list[str]) -> None:
 
 @case
 def a_user_has_one_status() -> None:
-    sara, _ = users("sara", "theo")
+    sara, _ = chat.new_users(node(), "sara", "theo")
     node().ctl("user", "link", "sara", "theo")
     watcher = StatusWatcher(node(), "theo", sara)
 
@@ -126,7 +121,7 @@ def a_user_has_one_status() -> None:
 
 @case
 def only_what_was_shown_is_read() -> None:
-    rita, _ = users("rita", "uwe")
+    rita, _ = chat.new_users(node(), "rita", "uwe")
     uwe, phone = signed_in(node(), "uwe"), signed_in(node(), "rita")
     room = room_with(uwe, rita, "Backlog")
     texts = [f"line {n}" + ", @Rita" * (n in {120, 250}) + " @ritas" * (n == 2) for n in range(300)]
@@ -175,7 +170,7 @@ def only_what_was_shown_is_read() -> None:
 
 @case
 def a_reload_keeps_announcements_and_receipts() -> None:
-    vera, will = users("vera", "will")
+    vera, will = chat.new_users(node(), "vera", "will")
     node().ctl("announce", "send", "Welcome back", "--daily")
     with page_of("vera") as page, page_of("will") as other:
         node().ctl("announce", "send", "from 22:00 to 23:00", "--subject", "Mail is down")
@@ -204,7 +199,7 @@ def a_reload_keeps_announcements_and_receipts() -> None:
 
 @case
 def reading_is_as_private_as_the_status() -> None:
-    petra, quinn = users("petra", "quinn")
+    petra, quinn = chat.new_users(node(), "petra", "quinn")
     sender, phone = signed_in(node(), "quinn"), signed_in(node(), "petra")
     node().ctl("setting", "set", "presence.temporary", "false")
     try:
@@ -219,7 +214,7 @@ def reading_is_as_private_as_the_status() -> None:
 
 @case
 def a_group_chat_notifies_and_its_owner_leaves() -> None:
-    _, yves = users("xena", "yves")
+    _, yves = chat.new_users(node(), "xena", "yves")
     phone = signed_in(node(), "yves")
     with page_of("xena") as page, page_of("yves") as other:
         other.evaluate(chat.RECORD_NOTIFICATIONS)
@@ -250,7 +245,7 @@ def a_group_chat_notifies_and_its_owner_leaves() -> None:
 
 @case
 def one_search_covers_all_and_a_result_is_forwarded() -> None:
-    zoe, abel, *others = users("zoe", "abel", *(f"extra{n}" for n in range(45)))
+    zoe, abel, *others = chat.new_users(node(), "zoe", "abel", *(f"extra{n}" for n in range(45)))
     wire, phone = signed_in(node(), "abel"), signed_in(node(), "zoe")
     rooms = [room_with(wire, zoe, f"Topic {letter}") for letter in "ABCDEF"]
     texts = [f"budget {n}" for n in range(35)]
@@ -289,7 +284,7 @@ def one_search_covers_all_and_a_result_is_forwarded() -> None:
 @case
 def namesakes_teams_and_directory_groups() -> None:
     n1, names = node(), [f"e{n}" for n in range(6)]
-    jids = users(*names, "lead")
+    jids = chat.new_users(node(), *names, "lead")
     departments = ("영업", "개발", "개발", "인사", "재무", "법무")
     for name, department in zip(names, departments, strict=True):
         n1.ctl("user", "update", name, "--display-name", "김민수", "--department", department)
@@ -325,7 +320,7 @@ def namesakes_teams_and_directory_groups() -> None:
 
 @case
 def any_text_is_displayed_and_sent_whole() -> None:
-    pia, olaf = users("pia", "olaf")
+    pia, olaf = chat.new_users(node(), "pia", "olaf")
     wire, seed = signed_in(node(), "olaf"), random.randrange(1 << 32) if cases.is_long else 1
     print(f"# seed {seed}")
     draw = random.Random(seed)

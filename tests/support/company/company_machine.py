@@ -23,7 +23,7 @@ from pathlib import Path
 from cases import expect, wait_for
 from network import libc
 from node_process import SANITIZER_OPTIONS, NodeProcess
-from server import FAKETIME, ROOT
+from server import FAKETIME, ROOT, Server
 
 LIMIT_S = 120
 CLONE_FS = 0x200
@@ -181,9 +181,7 @@ class NodeMachine(Machine):
                         f"FAKETIME_TIMESTAMP_FILE={self.folder}/clock",
                         "FAKETIME_CACHE_DURATION=1", str(self.folder / program)]
 
-    def turn_clock(self, seconds):
-        (self.folder / "clock.new").write_text(f"{seconds:+d}\n")
-        (self.folder / "clock.new").replace(self.folder / "clock")
+    turn_clock = Server.turn_clock
 
     def on_output(self, output):
         for name in re.findall(rf"{START_REQUEST} presenced@(\S+)\n", output):

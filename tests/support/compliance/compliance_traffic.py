@@ -20,9 +20,9 @@ from collections.abc import Callable, Iterable, Iterator
 import occupant
 from cases import expect, wait_for
 from messages import uploads
-from peering.federated import Client, Presenced, dns_of, records
+from peering.federated import Client, FederatedCluster, Presenced, dns_of, records
 from peering.peers import peer, wait_drained
-from server import DOMAIN, Cluster, Server
+from server import DOMAIN, Server
 from sip.agent import Agent, set_password
 from wire import Ended, Wire, show
 
@@ -106,15 +106,6 @@ class Component(Wire):
         digest = hashlib.sha1((self.event()[1].get("id", "") + SECRET).encode()).hexdigest()
         self.send(f"<handshake>{digest}</handshake>")
         expect(self.next().tag.endswith("handshake"), "the component was refused")
-
-
-class FederatedCluster(Cluster):
-    """Its certificates also name the room service."""
-
-    def fresh(self, name: str | None = None, **options: object) -> Server:
-        pki = self.nodes[0].pki if self.nodes else None
-        self.nodes.append(Presenced(name=name or f"n{len(self.nodes) + 1}", pki=pki, **options))
-        return self.nodes[-1]
 
 
 def receive(wire: Wire, word: str) -> object:

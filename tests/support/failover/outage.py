@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Waits for a node to enter degraded mode, and for a client to resume after it."""
+"""Freezes and stops nodes, and waits for degraded mode and for a client to resume after it."""
 
 import contextlib
+import signal
 
 from cases import expect, wait_for
 from clusterwork import resume
@@ -34,3 +35,20 @@ def resume_after_outage(node, user, former, h):
         return wire
 
     return wait_for("resumption", attempt, LIMIT_S)
+
+
+def close_together(clusters):
+    """All nodes stop at once, so that none waits for a quorum."""
+    for one in clusters:
+        for node in one.living():
+            node.begin_stop()
+        one.close()
+
+
+@contextlib.contextmanager
+def frozen(node):
+    node.process.send_signal(signal.SIGSTOP)
+    try:
+        yield
+    finally:
+        node.process.send_signal(signal.SIGCONT)

@@ -52,11 +52,6 @@ def world():
     return node, providers
 
 
-def close():
-    for cluster in clusters:
-        cluster.close()
-
-
 def enable(wire, token, service=DOMAIN, **fields):
     options = form({"FORM_TYPE": "http://jabber.org/protocol/pubsub#publish-options", **fields})
     request = f"<enable xmlns='{PUSH}' jid='{service}' node='{token}'>{options}</enable>"

@@ -10,7 +10,7 @@ from pathlib import Path
 
 from cases import Skip, expect, wait_for
 from peering.other_servers import OtherServer
-from server import DOMAIN, PASSWORD, Server, make_certificate
+from server import DOMAIN, PASSWORD, Cluster, Server, make_certificate
 from telephony.provisioning import ctl_json
 from tools.dnsmasq import PORT, Dnsmasq
 from wire import CLIENT, SASL, Wire
@@ -267,3 +267,12 @@ class Client(Wire):
         message = self.wait_message(text)
         expect(message.get("from") == sender, message.attrib)
         return message
+
+
+class FederatedCluster(Cluster):
+    """Its certificates also name the room service."""
+
+    def fresh(self, name: str | None = None, **options: object) -> Server:
+        pki = self.nodes[0].pki if self.nodes else None
+        self.nodes.append(Presenced(name=name or f"n{len(self.nodes) + 1}", pki=pki, **options))
+        return self.nodes[-1]

@@ -5,6 +5,7 @@ import time
 
 from server import DOMAIN
 from telephony.provisioning import ctl_json
+from wire import signed_in
 
 PER_FILE = 50000
 
@@ -47,3 +48,10 @@ def move_of(node, name):
     """The user's row of `peer moves`, or {}."""
     moves = ctl_json(node, "peer", "moves")["moves"]
     return next((move for move in moves if move["user"] == f"{name}@{DOMAIN}"), {})
+
+
+def arriving(node, name):
+    """A client that has yet to read what its initial presence brings."""
+    wire = signed_in(node, name, has_presence=False)
+    wire.send("<presence/>")
+    return wire

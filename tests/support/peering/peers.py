@@ -13,7 +13,7 @@ import time
 
 import server as servers
 from cases import wait_for
-from server import Server
+from server import PASSWORD, Server
 
 LIMIT_S = 60
 
@@ -193,3 +193,8 @@ def subscribe(one, other, is_federated=False):
             asked.until(lambda e, jid=source: e.get("type") == "subscribe" and e.get("from") == jid)
             asked.send(f"<presence to='{source}' type='subscribed'/>")
         asker.until(lambda e, jid=asked.jid: e.tag.endswith("presence") and e.get("from") == jid)
+
+
+def add_user(name: str, *nodes: Server, options: tuple[str, ...] = ()) -> None:
+    for node in nodes:
+        node.ctl("user", "add", name, "--password-stdin", *options, stdin=PASSWORD.format(name))

@@ -3,12 +3,12 @@
 
 import base64
 import os
-import socket
 import subprocess
 
 import gssapi
 from cases import wait_for
 from server import free_address
+from tools.probe import listens
 
 REALM, PORT = "CORP.TEST", 8888
 CLIENT = f"presence@{REALM}"
@@ -36,7 +36,7 @@ class Realm:
         self.run("kdb5_util", "create", "-s", "-P", "the master key")
         self.add_principal(f"HTTP/{web_host}", "server.keytab")
         self.process = subprocess.Popen(["/usr/sbin/krb5kdc", "-n"], env=self.environment)
-        wait_for("KDC", self.listens, 60)
+        wait_for("KDC", lambda: listens(self.address, PORT), 60)
 
     def run(self, program, *arguments):
         command = [f"/usr/sbin/{program}", *arguments]
@@ -45,10 +45,6 @@ class Realm:
     def add_principal(self, name, keytab):
         self.run("kadmin.local", "addprinc", "-randkey", name)
         self.run("kadmin.local", "ktadd", "-k", self.folder / keytab, name)
-
-    def listens(self):
-        with socket.socket() as probe:
-            return probe.connect_ex((self.address, PORT)) == 0
 
     def client_of(self, token):
         """The principal that has sent this Negotiate token to the web server."""

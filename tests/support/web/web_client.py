@@ -8,6 +8,7 @@ import json
 import os
 
 from cases import expect, wait_for
+from server import DOMAIN, Server
 
 CLIENT_ID = "web-chat"
 MARKUP = "<img src=x onerror=alert(1)><b>bold</b>"
@@ -257,3 +258,9 @@ def allow_idle_detection(page, setting="granted"):
     context = page.devtools("Target.getTargetInfo")["targetInfo"]["browserContextId"]
     permission = {"permission": {"name": "idle-detection"}, "setting": setting}
     page.devtools("Browser.setPermission", {**permission, "browserContextId": context})
+
+
+def new_users(node: Server, *names: str) -> list[str]:
+    """Returns their addresses."""
+    node.add_users(*names)
+    return [f"{name}@{DOMAIN}" for name in names]
