@@ -208,6 +208,12 @@ static void peering_link_presence(void *arg, const struct presence *p)
     peering_link_added(l, peering_outbound_presence(&l->outbound, p));
 }
 
+static void peering_link_missed(void *arg)
+{
+    struct peering_link *l = arg;
+    l->wants_snapshot = true;
+}
+
 static void peering_link_close_remote(struct peering_link *l)
 {
     if (l->remote)
@@ -222,7 +228,8 @@ static void peering_link_follow_position(struct peering_link *l, uint64_t commit
 static void peering_link_acked(struct span packed, void *arg)
 {
     static const struct remote_domain_frontend frontend = {.packet = peering_link_packet,
-                                                           .presence = peering_link_presence};
+                                                           .presence = peering_link_presence,
+                                                           .missed = peering_link_missed};
     CLEANUP(arena_done) struct arena arena = {0};
     struct peering_link *l = arg;
     ProtobufCMessage *message = NULL;

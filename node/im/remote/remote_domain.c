@@ -87,11 +87,26 @@ static void remote_domain_notify_place(struct im_worker *w, uint64_t to,
     remote_domain_send_note(w, to, span_text(place->domain), &news, 0);
 }
 
+static bool remote_domain_is_peer(const char *key)
+{
+    return span_has_prefix(span_text(key), SPAN(IM_PEER_KEY_PREFIX));
+}
+
+static void remote_domain_report_gap(const struct remote_domain_place *place)
+{
+    if (place->here && place->here->frontend->missed)
+        place->here->frontend->missed(place->here->arg);
+}
+
+/* News of a peer goes to all nodes, because the one with its connection must ask it again. */
 void remote_domain_notify(struct im_worker *w, uint64_t to)
 {
     void *value = NULL;
-    for (size_t position = 0; hashmap_next(&w->remote_places, &position, NULL, &value);)
-        remote_domain_notify_place(w, to, value);
+    for (size_t position = 0; hashmap_next(&w->remote_places, &position, NULL, &value);) {
+        const struct remote_domain_place *place = value;
+        remote_domain_notify_place(w, remote_domain_is_peer(place->domain) ? 0 : to, place);
+        remote_domain_report_gap(place);
+    }
 }
 
 /* The node with the active connection, or 0 if the domain is unreachable. */
@@ -113,11 +128,6 @@ uint64_t remote_domain_where(const struct im_worker *w, struct span address)
     const struct remote_domain_place *place =
         hashmap_find(&w->remote_places, im_actor(w->im, address, key));
     return place ? remote_domain_node(w, place) : 0;
-}
-
-static bool remote_domain_is_peer(const char *key)
-{
-    return span_has_prefix(span_text(key), SPAN(IM_PEER_KEY_PREFIX));
 }
 
 /* Updates the domain's state and notifies local users. opened_at: the node with a new
@@ -147,6 +157,7 @@ static void remote_domain_receive_news(struct im_worker *w, uint64_t from,
     struct remote_domain_place *place = remote_domain_place(w, span_text(note->user));
     const Live__RemoteDomain *news = note->remote_domain;
     size_t at = 0, free_at = REMOTE_DOMAIN_NODES_MAX;
+    remote_domain_report_gap(place);
     for (; at < REMOTE_DOMAIN_NODES_MAX && place->nodes[at].id != from; at++)
         if (place->nodes[at].id == 0)
             free_at = at;

@@ -47,6 +47,8 @@ struct remote_domain_frontend {
     void (*replaced)(void *arg); /* by a newer connection to this node; close this one */
     /* A peer's presence for local users, on whichever node it arrived. May be NULL. */
     void (*received)(void *arg, const Peering__Presence *presence);
+    /* Some node may have missed a peer's presence, or lost a probe for it. May be NULL. */
+    void (*missed)(void *arg);
 };
 
 /* Calls each() for every remote domain, connected or not, until it returns false. */
@@ -88,7 +90,9 @@ void remote_domain_introduce(struct im_worker *w, uint64_t node, struct span use
                              struct span contact);
 /* Handles a note about connections from another node. */
 void remote_domain_received(struct im_worker *w, uint64_t from, const Live__Note *note);
-/* Sends a node the list of connections that are open here. */
+/* The live stream to a node has begun anew, so notes to it may have been lost. Sends it the
+ * list of connections that are open here, and calls missed() on the nodes with a peer's
+ * connection. */
 void remote_domain_notify(struct im_worker *w, uint64_t to);
 /* Another node, and with it its connections, was lost or has returned. */
 void remote_domain_peers_changed(struct im_worker *w);

@@ -3,20 +3,23 @@
 """Two peered three-node clusters under random kills and cuts of the link: no acknowledged message
 is lost, doubled or reordered. 3 faults, or 50 with --long; PRESENCED_SEED repeats a run."""
 
+import contextlib
 import os
 import pathlib
 import random
+import subprocess
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "support"))
 import cases
 import history
 from cases import case, expect, wait_for
+from network import Network
 from peering.peers import RelayedServer, peer, subscribe, wait_drained, wait_state
 from people import bodies, fence, presence_of, presences
 from roamer import Roamer
-from server import Cluster
-from wire import signed_in
+from server import Cluster, Server
+from wire import CLIENT, signed_in
 
 LIMIT_S = 120
 USERS = (("ann", "amy", "ada"), ("bob", "ben", "bea"))
@@ -52,6 +55,39 @@ def sites():
 def close():
     for cluster in reversed(clusters):
         cluster.close()
+
+
+def has_stream_of_peer(node):
+    command = (*node.network.inside(node.address), "ss", "-Htn", "state", "established")
+    return subprocess.check_output((*command, "sport = :7400"))
+
+
+@case
+def presence_survives_a_change_of_route_between_two_nodes():
+    """One node gets the peer's presence, and passes it on. After a cut, a third node relays."""
+    with contextlib.ExitStack() as stack:
+        network = stack.enter_context(contextlib.closing(Network()))
+        home = stack.enter_context(contextlib.closing(Cluster(3, network=network)))
+        n1 = home.nodes[0]
+        other = stack.enter_context(
+            contextlib.closing(Server(name="other", pki=n1.pki, network=network))).start()
+        n1.add_users("ann")
+        other.add_users("bob")
+        peer(n1, other)
+        for node in (n1, other):
+            wait_drained(node)
+        while has_stream_of_peer(leader := home.leader()):  # followers can do without each other
+            leader.stop()
+            wait_for("another stream", lambda: any(map(has_stream_of_peer, home.living())), LIMIT_S)
+            leader.start()
+            home.wait_well()
+        followers = home.followers()
+        watchers, bob = [signed_in(node, "ann") for node in followers], signed_in(other, "bob")
+        subscribe(watchers[0], bob)
+        network.cut(*(node.address for node in followers))
+        bob.send("<presence><status>during the cut</status></presence>")
+        for ann in watchers:
+            ann.until(lambda e: e.findtext(CLIENT + "status") == "during the cut", LIMIT_S)
 
 
 @case
