@@ -50,7 +50,7 @@ if(PRESENCED_UNITY)
     target_link_options(sim_services PRIVATE LINKER:--allow-multiple-definition)
 endif()
 foreach(call applier_apply apply_message_delivered send_marks_add read_feed_wanted live_session_is_older
-        takeover_since
+        takeover_since read_spool_body_hash
         live_send_all_sessions order_barrier_holds read_node_level read_node_has_level
         apply_dedupe_was_spooled early_delivery_is_stored early_delivery_stored
         spool_file_open spool_file_sync spool_file_read spool_file_reset)

@@ -99,9 +99,8 @@ struct service_message {
     unsigned try_count; /* by its client, and by a node that proposed and spooled it */
     uint32_t nodes;     /* a bit for each node that got it from its sender */
     uint64_t provisional_process; /* that got it in a provisional session, or 0 */
-    bool was_delivered;   /* a spool stored it after a device had confirmed the early copy */
-    bool was_log_refused; /* in one try */
-    bool was_degraded;    /* a node spooled or refused it without a quorum */
+    bool was_log_refused;         /* in one try */
+    bool was_degraded;            /* a node spooled or refused it without a quorum */
     uint8_t got[SERVICE_DEVICES], copies[SERVICE_DEVICES];
     bool had_carbon[SERVICE_DEVICES];
     uint64_t receipt_session[SERVICE_DEVICES]; /* in which it got a receipt for this; 0: none */
@@ -203,7 +202,6 @@ struct service {
     uint64_t partitioned_us; /* end of the last partition or pause; 0: none */
     bool had_quorum;         /* at the last look of SERVICE_FAULT_MOVES */
     bool is_healing, is_quiet;
-    uint32_t level; /* the cluster's command level */
 
     size_t node_count;
     uint64_t ids[SERVICE_NODES_MAX];

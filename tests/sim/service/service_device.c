@@ -500,10 +500,9 @@ void service_device_begin(struct service *s)
         d->number = i;
         d->user = i % SERVICE_USERS;
         d->available_since = UINT64_MAX;
-        /* At level 1, the store cannot tell what these clients resend. */
-        d->counts_ids = service_below(s, 2) && s->level > 1;
-        d->binds_after_refusal = service_below(s, 2) && s->level > 1;
-        d->gives_up_messages = service_below(s, 3) == 0 && s->level > 1;
+        d->counts_ids = service_below(s, 2);
+        d->binds_after_refusal = service_below(s, 2);
+        d->gives_up_messages = service_below(s, 3) == 0;
         service_user_name(d->user, user);
         (void)snprintf(d->resource, sizeof(d->resource), "d%zu", i);
         (void)snprintf(d->address, sizeof(d->address), "%.20s/d%zu", user, i);

@@ -19,7 +19,6 @@
 #include "node/im/core/session_state.h"
 #include "node/im/message/degraded_send.h"
 #include "node/im/stream/order_barrier.h"
-#include "replication/raft/level.h"
 #include "replication/read/read.h"
 #include "replication/state/statedb_scan.h"
 #include "tests/sim/service/service_core.h"
@@ -380,13 +379,12 @@ static bool judge_messages(struct service *s, struct strbuf *why)
             judge_refused(s, i);
         if (m->is_refused || m->is_given_up || judge_may_be_refused(s, m))
             continue;
-        const bool is_for_all = !m->was_delivered || s->level >= LEVEL_SPOOLED_RECIPIENTS;
         for (size_t k = 0; k < SERVICE_DEVICES; k++) {
             const struct service_device *d = &s->devices[k];
             if (d->user != m->to_user)
                 continue;
             has_anybody |= m->got[k] > 0;
-            if (m->got[k] == 0 && judge_was_available(d, m) && is_for_all) {
+            if (m->got[k] == 0 && judge_was_available(d, m)) {
                 strbuf_printf(why, "%s has not got message %zu", d->address, i);
                 return false;
             }

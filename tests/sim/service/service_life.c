@@ -141,7 +141,7 @@ int service_life_run(const struct sim_config *config, struct service_report *ret
     s->config = config;
     s->report = ret_report;
     *ret_report = (struct service_report){0};
-    s->level = service_mutant_choose_level(config->seed);
+    service_mutant_begin_run(config->seed);
     prng_seed(&s->prng, config->seed);
     s->faults = config->faults & (uint32_t)prng_next(&s->prng);
     const size_t larger = service_below(s, 5) == 0 ? 5 : 3;

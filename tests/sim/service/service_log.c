@@ -35,7 +35,6 @@ static void log_message(struct service *s, uint64_t index, const Store__MessageP
     if (!spooled)
         return;
     m->was_degraded = true;
-    m->was_delivered |= spooled->is_delivered != 0;
     m->try_count += spooled->was_proposed != 0;
     if (result->outcome == STORE__RESULT__OUTCOME__REFUSED)
         m->returned[m->returned_count++ % COUNT_OF(m->returned)] = index;

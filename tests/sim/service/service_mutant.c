@@ -87,15 +87,10 @@ bool service_mutant_is(enum service_mutant which)
     return alive == which;
 }
 
-uint32_t service_mutant_choose_level(uint64_t seed)
+void service_mutant_begin_run(uint64_t seed)
 {
-    const bool is_upgrading =
-        seed % 4 == 3 || alive == SERVICE_MUTANT_LAST_PUT || alive == SERVICE_MUTANT_OLD_MARKS;
-    level_max = alive == SERVICE_MUTANT_SAME_ID ? LEVEL_COPY_CONTENT - 1 : COMMAND_LEVEL;
-    if (is_upgrading)
-        level_max = 1;
+    level_max = !alive && seed % 4 == 3 ? LEVEL_FLOOR : COMMAND_LEVEL;
     offer_count = 0;
-    return level_max;
 }
 
 /* Nodes agree on a session's newest mirror by forwarding the records of other nodes' sessions,
@@ -305,6 +300,13 @@ uint64_t __wrap_takeover_since(const struct user *u, const struct live_session *
     const uint64_t since_ms = __real_takeover_since(u, copy);
     return alive == SERVICE_MUTANT_SHORT_WINDOW && since_ms ? since_ms + SESSION_ACK_DELAY_MS
                                                             : since_ms;
+}
+
+uint32_t __real_read_spool_body_hash(struct span body);
+uint32_t __wrap_read_spool_body_hash(struct span body);
+uint32_t __wrap_read_spool_body_hash(struct span body)
+{
+    return __real_read_spool_body_hash(alive == SERVICE_MUTANT_SAME_ID ? SPAN("") : body);
 }
 
 int __real_read_node_level(const struct statedb_view *view, uint32_t *ret_level);

@@ -42,7 +42,6 @@ bool service_mutant_plant(const char *name, const char *dir);
 bool service_mutant_is(enum service_mutant which);
 /* Whether the active mutant drops this transient message from another node. */
 bool service_mutant_silences(uint64_t from, struct span message);
-/* Every fourth run stays at command level 1, like a cluster that is being upgraded. Some
- * mutants are mostly masked at level 2, by reserved send marks and mirrored safe counts, so all
- * their runs stay at level 1 too. Returns the run's level. */
-uint32_t service_mutant_choose_level(uint64_t seed);
+/* Every fourth run without a mutant stays at LEVEL_FLOOR, like a cluster that is being
+ * upgraded. */
+void service_mutant_begin_run(uint64_t seed);
