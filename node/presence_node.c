@@ -43,7 +43,9 @@
 #include "node/web_server.h"
 #include "node/worker_set.h"
 #include "node/xmpp/c2s/c2s.h"
+#include "replication/raft/level.h"
 #include "replication/read/read.h"
+#include "replication/read/read_node.h"
 #include "replication/replica.h"
 
 enum {
@@ -102,8 +104,8 @@ static bool node_may_serve_alone(const struct presence_node *node,
     return !self->is_removed && self->epoch > 0;
 }
 
-/* Starts serving once the cluster has a domain, and the replica accepts proposals or the wait
- * for a quorum has timed out. */
+/* Starts serving once the cluster has a domain and the previous release's command level, and
+ * the replica accepts proposals or the wait for a quorum has timed out. */
 static void node_try_serving(void *arg)
 {
     struct presence_node *node = arg;
@@ -131,6 +133,11 @@ static void node_try_serving(void *arg)
         log_info("node: ready, as a witness");
         return;
     }
+    const bool has_floor = read_node_has_level(replica_view(node->replica), LEVEL_FLOOR);
+    /* Without a quorum, the level may be low only because this node's NodeUp is missing. */
+    replica_status_impair(node->replica, IMPAIRMENT_OLD_LEVEL, !has_floor && status.is_ready);
+    if (!has_floor)
+        return;
     atomic_cell_set(&node->phase, NODE_OPENING);
     web_server_set_available(node->web);
     if (!status.is_ready)

@@ -24,6 +24,10 @@ const struct impairment_text *impairment_text(enum impairment reason)
         [IMPAIRMENT_NO_PROGRESS] = {"no_progress",
                                     "it cannot commit or apply changes, while other nodes do",
                                     "check its links to the leader, its disk and its load"},
+        [IMPAIRMENT_OLD_LEVEL] =
+            {"old_level", "it takes no clients while members hold the command level back",
+             "upgrade those members, or restart them without defer_upgrade; "
+             "for a lost one: presencectl node remove NAME"},
     };
     return &texts[reason];
 }

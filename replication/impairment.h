@@ -16,6 +16,7 @@ enum impairment {
     IMPAIRMENT_UNREACHABLE,   /* it reaches other nodes, but none reaches it */
     IMPAIRMENT_DISK_RESERVE,  /* free space is below the reserve */
     IMPAIRMENT_NO_PROGRESS,   /* it cannot commit or apply, while others do */
+    IMPAIRMENT_OLD_LEVEL,     /* the command level is below LEVEL_FLOOR (level.h) */
     IMPAIRMENTS
 };
 

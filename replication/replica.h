@@ -131,7 +131,8 @@ bool replica_retain_is_smaller(const struct replica *r, uint64_t index);
 
 /* Proposes on any node; the leader appends it to the log. Returns 0, and the replica owns the
  * proposal until it is answered; or ERR_FULL, ERR_CLOSED or ERR_TOO_BIG, and the caller keeps
- * it. One thread's proposals enter the log in call order. Never blocks. */
+ * it. One thread's proposals enter the log in call order. Never blocks. Below
+ * LEVEL_FLOOR, only applier_concerns_cluster() is served; the others get ERR_NOT_LEADER. */
 int replica_propose(struct replica *r, struct proposal *p);
 
 /* Appends a command without a proposer, such as node up or down. Leader only. It may be lost

@@ -397,13 +397,10 @@ void replicator_pin(struct replicator *r, uint64_t index)
 
 /* ---- Requests ---------------------------------------------------------------------------- */
 
-/* A witness applies only cluster commands, so it cannot report the result of any other. */
-static bool can_answer(struct replicator *r, const struct proposal *p)
+bool replicator_concerns_cluster(struct replicator *r, const struct proposal *p)
 {
     struct command_header header;
     Store__Command *command = NULL;
-    if (!r->config->is_witness)
-        return true;
     arena_reset(&r->arena);
     return command_parse(strbuf_span(&p->command), &r->arena, &header, &command) == 0 &&
            applier_concerns_cluster(command);
@@ -416,7 +413,8 @@ void replicator_propose(struct replicator *r, struct proposal *p)
         answer_one(r, p, ERR_CLOSED);
         return;
     }
-    if (!can_answer(r, p)) {
+    /* A witness applies only cluster commands, so it cannot report the result of any other. */
+    if (r->config->is_witness && !replicator_concerns_cluster(r, p)) {
         answer_one(r, p, ERR_DENIED);
         return;
     }

@@ -137,6 +137,7 @@ struct replicator {
     struct read_index reads;
     uint64_t boot_id;     /* of this incarnation; NodeUp stores it in the state */
     bool is_up;           /* the state has this boot_id */
+    bool has_floor;       /* the state has reached LEVEL_FLOOR, which it never leaves */
     uint64_t up_asked_ms; /* when NodeUp was last proposed */
 
     uint64_t sent_leader, sent_term; /* the leader that was sent everything in flight */
@@ -166,6 +167,8 @@ void replicator_fail_state(struct replicator *r, int rc, const char *what);
 int replicator_step(struct replicator *r, const struct consensus_event *event);
 void replicator_carry_out(struct replicator *r, const struct consensus_update *u);
 void replicator_answer_all(struct replicator *r, struct proposal_queue *q, int rc);
+/* See applier_concerns_cluster(). */
+bool replicator_concerns_cluster(struct replicator *r, const struct proposal *p);
 
 /* Schedules replicator_turn() after a change. */
 static inline void replicator_ask_turn(struct replicator *r)

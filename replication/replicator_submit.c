@@ -2,6 +2,7 @@
 #include "base/util/backoff.h"
 #include "base/util/err.h"
 #include "replication/raft/command.h"
+#include "replication/raft/level.h"
 #include "replication/raft/raft_rpc.h"
 #include "replication/read/read.h"
 #include "replication/read/read_node.h"
@@ -98,17 +99,18 @@ static bool submit_supports_level(struct replicator *r)
     return rc >= 0 && !r->is_failed;
 }
 
-/* The level to announce. In a deferred upgrade, a new member takes the cluster's. A node's own
- * row cannot be outdated, because NodeUp names its epoch. */
+/* The level to announce. A deferred upgrade holds the floor, never less, and a new member takes
+ * the cluster's level. A node's own row cannot be outdated, because NodeUp names its epoch. */
 static uint32_t submit_level(const struct replicator *r, const Store__NodeRow *row)
 {
     uint32_t level = 0;
     if (!r->config->defers_upgrade || !row)
         return COMMAND_LEVEL;
     if (row->epoch > 0)
-        return MIN(row->level, (uint32_t)COMMAND_LEVEL);
-    return read_node_level(statedb_view(r->statedb), &level) == 0 && level > 0 ? level
-                                                                               : COMMAND_LEVEL;
+        level = row->level;
+    else if (read_node_level(statedb_view(r->statedb), &level) < 0 || level == 0)
+        return COMMAND_LEVEL;
+    return level > LEVEL_FLOOR ? COMMAND_LEVEL : LEVEL_FLOOR;
 }
 
 /* Each incarnation first proposes NodeUp with the next epoch. From then on, proposals of
@@ -199,6 +201,20 @@ static void submit_check_space(struct replicator *r)
     replicator_answer_all(r, &refused, rc < 0 ? rc : ERR_NO_SPACE);
 }
 
+/* Below the floor, refuses the waiting proposals that do not concern the cluster itself. They
+ * were made for rules that are not in force yet. */
+static void submit_check_floor(struct replicator *r)
+{
+    struct proposal_queue refused = {0};
+
+    r->has_floor = r->has_floor || read_node_has_level(statedb_view(r->statedb), LEVEL_FLOOR);
+    for (uint64_t left = r->has_floor ? 0 : r->own.waiting.count; left > 0; left--) {
+        struct proposal *p = proposal_queue_pop(&r->own.waiting);
+        proposal_queue_push(replicator_concerns_cluster(r, p) ? &r->own.waiting : &refused, p);
+    }
+    replicator_answer_all(r, &refused, ERR_NOT_LEADER);
+}
+
 void replicator_submit_turn(struct replicator *r)
 {
     const uint64_t now_ms = r->io.now_ms(r->io.arg);
@@ -224,6 +240,7 @@ void replicator_submit_turn(struct replicator *r)
     submit_again(r, leader, now_ms);
     if (r->own.waiting.head && now_ms >= r->submit_by_ms) {
         submit_check_space(r);
+        submit_check_floor(r);
         if (!r->own.in_flight.head)
             r->moved_ms = now_ms;
         proposer_number(&r->own);

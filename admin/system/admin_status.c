@@ -18,6 +18,7 @@
 #include "cluster/services/core/services_context.h"
 #include "presenced/admin/v1/admin.rpc.h"
 #include "replication/raft/command.h"
+#include "replication/raft/level.h"
 #include "replication/read/read.h"
 #include "replication/read/read_cursor.h"
 #include "replication/read/read_node.h"
@@ -88,6 +89,17 @@ static void report_full_disk(const struct replica_status *status, struct cluster
     report_disk_hint(status, report);
 }
 
+static void report_old_level(struct replica *replica, struct cluster_report *report)
+{
+    CLEANUP(strbuf_done) struct strbuf text = {0};
+
+    strbuf_add_text(&text, "it takes no clients, because the command level is held back by ");
+    if (read_node_name_lacking(replica_view(replica), LEVEL_FLOOR, &text) > 0)
+        report_trouble(report, text.data, impairment_text(IMPAIRMENT_OLD_LEVEL)->hint);
+    else
+        report_trouble(report, "starting up", "wait a moment");
+}
+
 static void report_impairment(const struct replica_status *status,
                               struct cluster_report *report)
 {
@@ -119,6 +131,8 @@ void admin_status_look(const struct admin_hooks *hooks, struct replica *replica,
     if (status.is_failed)
         report_trouble(report, "the store has failed",
                        "check the log, repair the disk, restart the node");
+    else if (report->impairment == IMPAIRMENT_OLD_LEVEL)
+        report_old_level(replica, report);
     else if (report->impairment)
         report_impairment(&status, report);
     else if (read_cluster(replica_view(replica), &row) != 1)

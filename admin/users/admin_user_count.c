@@ -18,7 +18,8 @@ struct census {
     struct rpc_call *call;
     Admin__UserCounts counts;
     struct strbuf last; /* the last user counted */
-    size_t seen;        /* in this step */
+    bool counts_sessions;
+    size_t seen; /* in this step */
 };
 
 static void census_finish(struct census *census, int rc)
@@ -58,8 +59,10 @@ static void census_continue(struct message *message, void *owner)
         census_finish(census, rc);
     else if (census->seen == CENSUS_STEP)
         loop_later(services->loop, &census->step);
-    else
+    else if (census->counts_sessions)
         admin_sessions_count(census->call, census_online);
+    else
+        census_finish(census, 0);
 }
 
 /* Never called: the loop stops only after its calls have ended. */
@@ -71,13 +74,13 @@ static void census_dropped(struct message *message)
 static void admin_user_count_count(struct rpc_call *call,
                                    const Admin__CountUsersRequest *request)
 {
-    (void)request;
     if (!services_context_has_users(call))
         return;
     struct census *census = arena_zeroed(&call->arena, sizeof(*census));
     census->step.deliver = census_continue;
     census->step.discard = census_dropped;
     census->call = call;
+    census->counts_sessions = !request->without_sessions;
     admin__user_counts__init(&census->counts);
     call->user = census;
     loop_later(services_context_of(call)->loop, &census->step);

@@ -115,8 +115,8 @@ int health_report_unpack(struct span message, struct cluster_report *ret_report,
                                           .is_releasing = wire->is_releasing,
                                           .is_serving = wire->is_serving};
     /* A reason of a later version counts as the most general one. */
-    ret_report->impairment =
-        (enum impairment)MIN(wire->impairment, (uint32_t)IMPAIRMENT_NO_PROGRESS);
+    ret_report->impairment = wire->impairment < IMPAIRMENTS ? (enum impairment)wire->impairment
+                                                            : IMPAIRMENT_NO_PROGRESS;
     (void)snprintf(ret_report->duplicate, sizeof(ret_report->duplicate), "%s", wire->duplicate);
     (void)snprintf(ret_report->removed, sizeof(ret_report->removed), "%s", wire->removed);
     ret_report->integrity =

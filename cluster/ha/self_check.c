@@ -16,11 +16,9 @@ struct self_check_others {
 bool self_check_can_serve(const struct cluster_node *node)
 {
     const struct cluster_report *report = &node->report;
-    /* Release 0.3 does not report is_serving. */
     return !node->is_self && !node->is_witness && !node->is_removed &&
            node->silent_ms <= SELF_CHECK_SILENT_MS && !report->is_leaving &&
-           !report->impairment &&
-           (report->is_serving || (report->is_ready && !report->trouble[0]));
+           !report->impairment && report->is_serving;
 }
 
 static struct self_check_others self_check_look(const struct self_check_input *in)
@@ -62,6 +60,12 @@ static bool self_check_may_be_shared(enum impairment cause)
            cause == IMPAIRMENT_DISK_RESERVE;
 }
 
+/* These causes do not come back by themselves, so they need no hold time. */
+static bool self_check_ends_at_once(enum impairment reason)
+{
+    return reason == IMPAIRMENT_STATE_DAMAGED || reason == IMPAIRMENT_OLD_LEVEL;
+}
+
 void self_check_step(struct self_check *s, const struct self_check_input *in)
 {
     struct impairment_verdict *v = &s->verdict;
@@ -74,9 +78,8 @@ void self_check_step(struct self_check *s, const struct self_check_input *in)
     /* A node that is still catching up would fail again at once. */
     const bool is_recovering = v->reason && s->behind_ms > 0;
     s->clear_ms = cause || is_recovering ? 0 : s->clear_ms + SELF_CHECK_STEP_MS;
-    /* Unlike the other causes, damage does not come back by itself. */
-    if (cause || s->clear_ms >=
-                     (v->reason == IMPAIRMENT_STATE_DAMAGED ? SELF_CHECK_STEP_MS : s->hold_ms))
+    if (cause ||
+        s->clear_ms >= (self_check_ends_at_once(v->reason) ? SELF_CHECK_STEP_MS : s->hold_ms))
         v->reason = cause;
     s->served_ms = cause && o.can_serve ? s->served_ms + SELF_CHECK_STEP_MS : 0;
     const bool may_begin =

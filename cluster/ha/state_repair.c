@@ -22,8 +22,7 @@ bool state_repair_has_state(const Store__NodeRow *row, const struct cluster_repo
         return false;
     if (row)
         return row->role != STORE__NODE_ROLE__NODE_WITNESS;
-    /* A witness never serves. Release 0.3 does not report that. */
-    return report->is_serving || report->integrity == CLUSTER_INTEGRITY_UNKNOWN;
+    return report->is_serving; /* a witness never serves */
 }
 
 /* Prefers a node that verifies what it sends, then the one that is furthest ahead. */

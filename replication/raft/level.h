@@ -6,6 +6,10 @@
  * level, and command_level.c has the levels of the commands' fields. */
 #pragma once
 
+/* The previous release's level. Below it a node votes, applies and changes membership, but
+ * serves nobody, so code outside the store needs no test of a level up to this one. */
+enum { LEVEL_FLOOR = 5 };
+
 enum {
     LEVEL_OBJECTS = 1, /* configuration objects */
     LEVEL_FEDERATION = 1,

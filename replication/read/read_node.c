@@ -33,13 +33,18 @@ int read_node_named(const struct statedb_view *view, const char *name, Store__No
     return rc;
 }
 
+static bool node_has_run(const Store__NodeRow *row)
+{
+    return !row->is_removed && row->epoch > 0;
+}
+
 int read_node_level(const struct statedb_view *view, uint32_t *ret_level)
 {
     uint32_t level = UINT32_MAX;
 
     int rc = 0;
     READ_EACH (read_node_table, it, view, &rc)
-        if (!it.row->is_removed && it.row->epoch > 0 && it.row->level < level)
+        if (node_has_run(it.row) && it.row->level < level)
             level = it.row->level;
     if (rc < 0)
         return rc;
@@ -57,6 +62,17 @@ bool read_node_lacks_level(const struct statedb_view *view, uint32_t level)
 {
     uint32_t lowest = 0;
     return read_node_level(view, &lowest) == 0 && lowest < level;
+}
+
+size_t read_node_name_lacking(const struct statedb_view *view, uint32_t level,
+                              struct strbuf *names)
+{
+    size_t count = 0;
+
+    READ_EACH (read_node_table, it, view, NULL)
+        if (node_has_run(it.row) && it.row->level < level)
+            strbuf_printf(names, "%s%s", count++ ? ", " : "", it.row->name);
+    return count;
 }
 
 int read_node_authority(const struct statedb_view *view, Store__AuthorityRow **ret_row)

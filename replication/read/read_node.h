@@ -8,6 +8,7 @@
 #include "replication/read/read_cursor.h"
 
 struct statedb_view;
+struct strbuf;
 
 /* By an administrator's NodeRemove, not by a recovery or by joining again. */
 static inline bool read_node_was_removed(const Store__NodeRow *row)
@@ -44,3 +45,6 @@ bool read_node_has_level(const struct statedb_view *view, uint32_t level);
 /* Its opposite, but also false after a failed read. A protection is off only if this is true.
  */
 bool read_node_lacks_level(const struct statedb_view *view, uint32_t level);
+/* Appends the names of the nodes that lack the level, as "n1, n2", and returns their number. */
+size_t read_node_name_lacking(const struct statedb_view *view, uint32_t level,
+                              struct strbuf *names);

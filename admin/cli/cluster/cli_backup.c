@@ -78,6 +78,7 @@ static int backup_report(const struct cli_command *command, const char *what,
 static int backup_count_users(struct cli_command *command, uint64_t *ret_count)
 {
     Admin__CountUsersRequest request = ADMIN__COUNT_USERS_REQUEST__INIT;
+    request.without_sessions = true;
     Admin__UserCounts *counts = CLI_CALL(command, UserService_Count, &request);
     *ret_count = counts ? counts->registered : 0;
     return command->exit_code;

@@ -10,6 +10,7 @@
 #include "cluster/services/core/services_context.h"
 #include "replication/apply/refusal.h"
 #include "replication/raft/command.h"
+#include "replication/raft/level.h"
 #include "replication/raft/proposal.h"
 #include "replication/raft/proposal_queue.h"
 #include "replication/read/read_node.h"
@@ -46,6 +47,19 @@ bool services_propose_has_quorum(struct rpc_call *call)
     return false;
 }
 
+/* Fails the call if nodes lack the level, and names them. */
+static bool pending_call_has_level(struct rpc_call *call, uint32_t level)
+{
+    CLEANUP(strbuf_done) struct strbuf old = {0};
+
+    if (!read_node_name_lacking(replica_view(services_context_of(call)->replica), level, &old))
+        return true;
+    rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,
+                  "upgrade those nodes, or restart them without defer_upgrade, then retry",
+                  "this needs the new version on every node; not upgraded yet: %s", old.data);
+    return false;
+}
+
 static void pending_call_fail(struct rpc_call *call, int rc)
 {
     switch (rc) {
@@ -71,7 +85,7 @@ static void pending_call_fail(struct rpc_call *call, int rc)
                       "this node is a witness: it serves no users");
         return;
     case ERR_NOT_LEADER:
-        if (services_propose_has_quorum(call))
+        if (services_propose_has_quorum(call) && pending_call_has_level(call, LEVEL_FLOOR))
             rpc_call_fail(call, RPC_STATUS_UNAVAILABLE, "presencectl cluster status",
                           "the cluster has no leader at the moment");
         return;
@@ -83,8 +97,6 @@ static void pending_call_fail(struct rpc_call *call, int rc)
 
 bool services_propose_succeeded(struct rpc_call *call, int rc, const Store__Result *result)
 {
-    CLEANUP(strbuf_done) struct strbuf old = {0};
-
     if (rc < 0) {
         pending_call_fail(call, rc);
         return false;
@@ -97,15 +109,7 @@ bool services_propose_succeeded(struct rpc_call *call, int rc, const Store__Resu
     }
     if (result->outcome != STORE__RESULT__OUTCOME__MALFORMED)
         return true;
-    READ_EACH (read_node_table, it, replica_view(services_context_of(call)->replica), NULL)
-        if (!it.row->is_removed && it.row->epoch > 0 && it.row->level < COMMAND_LEVEL)
-            strbuf_printf(&old, "%s%s", old.size ? ", " : "", it.row->name);
-    if (old.size > 0)
-        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,
-                      "upgrade those nodes, or restart them without defer_upgrade, then retry",
-                      "this needs the new version on every node; not upgraded yet: %s",
-                      old.data);
-    else
+    if (pending_call_has_level(call, COMMAND_LEVEL))
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL,
                       "a name or value is empty, too long, or has a forbidden character");
     return false;

@@ -13,34 +13,20 @@ import pathlib
 import re
 import shutil
 import sys
-import tarfile
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "support"))
 import cases
 from cases import case, expect, wait_for, wait_ready
-from release.released import RELEASES
-from release.stored_site import (FOLDER, LIMIT_S, SAVED_S, applied_index, cluster_at, contents,
-                                 log_in, passphrase_options, set_clocks)
+from release.released import PREVIOUS, RELEASES, released_build
+from release.stored_site import (LIMIT_S, SAVED_S, applied_index, cluster_at, contents, log_in,
+                                 passphrase_options, read_archive, set_clocks, unpack)
 from server import ROOT, Server
 from wire import CLIENT
 
+DEFER = "defer_upgrade: true\n"
 OPENED_S = SAVED_S + 24 * 3600
 HEADER = ROOT / "replication/raft/command.h"
 LEVEL = int(re.search(r"COMMAND_LEVEL = (\d+)", HEADER.read_text())[1])
-
-
-def read_archive(name):
-    with tarfile.open(FOLDER / f"{name}.tar.xz") as archive:
-        return {member.name: archive.extractfile(member).read() for member in archive}
-
-
-def unpack(files, prefix, folder):
-    for name, content in files.items():
-        if name.startswith(prefix):
-            path = folder / name.removeprefix(prefix)
-            path.parent.mkdir(parents=True, exist_ok=True)
-            path.touch(0o600)
-            path.write_bytes(content)
 
 
 def expect_contents(node, facts, later):
@@ -79,6 +65,24 @@ def expect_equal_states(cluster):
         expect("diverged" not in status.stderr, node.name, status.stderr)
 
 
+def expect_held_back(node, *members):
+    """Below the previous release's level, a node serves only administrators."""
+
+    def named_after(words, text):
+        found = re.search(words + r" (n\d(, n\d)*)", text)
+        return found and tuple(sorted(found[1].split(", ")))
+
+    reason = "it takes no clients, because the command level is held back by"
+    wait_for(reason, lambda: named_after(reason, json.dumps(node.status())) == members, LIMIT_S)
+    expect(not node.serves() and not node.answers(), node.name, "takes clients")
+    refused = node.ctl("team", "join", "night", "alice", may_fail=True)
+    expect(named_after("not upgraded yet:", refused.stderr) == members, refused)
+    expect(node.ctl("cluster", "wait", "--timeout", 1, may_fail=True).returncode != 0)
+    backup = (node.folder / "held.backup", *passphrase_options(node))
+    node.ctl("cluster", "backup", *backup)
+    node.ctl("cluster", "verify", *backup)
+
+
 def check_directories(files, facts):
     later = facts["last"] + facts["spooled"]
     with cluster_at(facts["number"], OPENED_S) as cluster:
@@ -94,14 +98,14 @@ def check_directories(files, facts):
         expect(applied_index(n3.start_blank()) == facts["applied"], "n3 lacks the release's state")
         for node in nodes[:-1]:
             node.spawn()
+        if not has_n2:
+            expect_held_back(n1, "n2")
+            n1.insist("node", "remove", "n2", "--yes")
         for node in nodes:
             node.wait_clients()
         wait_for("the last message", lambda: later[-1] in texts_of(n1), LIMIT_S)
         expect_equal_states(cluster)
         expect("snapshot" not in n1.log.read_text(), "n1 has not replayed its log", n1.tail())
-        if not has_n2:
-            expect_contents(n1, facts, later)
-            n1.insist("node", "remove", "n2", "--yes")
         wait_for("this command level", lambda: n1.status()["commandLevel"] == LEVEL, LIMIT_S)
         cluster.wait_well()
         for node in nodes:
@@ -138,8 +142,8 @@ def open_saved(name, check):
 
 
 def open_every_release(check):
-    for minor in range(1, len(RELEASES) + 1):
-        open_saved(f"0.{minor}.0", check)
+    for release in RELEASES:
+        open_saved(release, check)
 
 
 @case
@@ -153,6 +157,11 @@ def backups_of_every_release():
 
 
 @case
+def directories_of_an_upgrade_deferred_at_level_3():
+    open_saved("0.5.0-deferred", check_directories)
+
+
+@case
 def directories_of_an_upgrade_deferred_at_level_4():
     open_saved("0.6.0-deferred", check_directories)
 
@@ -160,6 +169,44 @@ def directories_of_an_upgrade_deferred_at_level_4():
 @case
 def directories_that_a_lost_member_holds_at_level_2():
     open_saved("0.6.0-lost-member", check_directories)
+
+
+def check_forgotten_trial(files, facts):
+    def restart(node, build, extra=""):
+        node.stop()
+        node.build = build
+        node.write_config(extra)
+        node.start_blank()
+
+    with cluster_at(facts["number"], OPENED_S) as cluster:
+        n1, n2, n3 = cluster.nodes
+        new, old = n1.build, released_build(PREVIOUS)
+        for node in cluster.nodes:
+            unpack(files, f"{node.name}/", node.folder / "data")
+            node.build = old
+            node.write_config(DEFER)
+            node.spawn()
+        later = facts["last"] + facts["spooled"]
+        wait_for("the last message", lambda: later[-1] in texts_of(n2.wait_clients()), LIMIT_S)
+        restart(n1, new, DEFER)
+        wait_for("the reason at n2", lambda: "held back by" in json.dumps(n2.status()), LIMIT_S)
+        expect_held_back(n1, "n2", "n3")
+        expect(n2.ctl("cluster", "wait", "--timeout", 1, may_fail=True).returncode != 0)
+        expect_contents(n2, facts, later)
+        n2.insist("team", "join", "night", "alice")
+        for node in (n2, n3):
+            restart(node, old)
+            node.wait_clients()
+        expect_contents(n1.wait_clients(), facts, later)
+        cluster.wait_well()
+        expect(n1.status()["commandLevel"] == LEVEL - 1, "the trial has not stayed at the floor")
+        expect_equal_states(cluster)
+
+
+@case
+def a_node_waits_for_the_end_of_a_forgotten_trial():
+    """The others run the previous release, which defers its own upgrade, and keep serving."""
+    open_saved("0.6.0-deferred", check_forgotten_trial)
 
 
 if __name__ == "__main__":
