@@ -32,12 +32,13 @@ from archive_site import LIMIT_S, Site, store_size
 from cases import expect, wait_for
 from faults import damage
 from messages.archive_query import WORDS, query
-from release.released import PREVIOUS, RELEASE_0_2_0, released_build
+from release.released import PREVIOUS, RELEASES, released_build
 from server import ROOT
 from sip.sip_site import metric
 from wire import show
 
 CURRENT = "current"
+UNCOMPRESSED = RELEASES["0.2.0"]  # the last release that wrote uncompressed archives
 JOIN_RATE, UPGRADE_RATE = 1200, 200  # messages a second
 DAY_S = 86400
 rows = []
@@ -58,7 +59,7 @@ def store_of(options, side, times=1):
 
 
 def build_of(options, side):
-    if side == RELEASE_0_2_0:  # the last release that wrote uncompressed archives
+    if side == UNCOMPRESSED:
         return released_build(side, is_optimized=True)
     return options.build if side == CURRENT else regression.previous_build(options)
 
@@ -286,17 +287,20 @@ def part_integrity(options):
 
 
 def part_upgrade(options):
-    with filled(options, RELEASE_0_2_0) as site:
+    with filled(options, UNCOMPRESSED) as site:
         before, kills = site.sample(site.nodes[0]), 0
         for _ in range(2):
             site.add()
         site.wait_well()
         begun = time.monotonic()
         for node in site.nodes:
+            expect(node.stop() == 0, node.tail())
+            node.build = options.build
+        for node in site.nodes:
+            node.spawn()
+        site.wait_well()
+        for node in site.nodes:
             with site.writing(UPGRADE_RATE, [n for n in site.nodes if n is not node]):
-                expect(node.stop() == 0, node.tail())
-                node.build = options.build
-                node.start()
                 for _ in range(3):
                     time.sleep(random.uniform(0.2, 3))
                     kills += 1

@@ -14,7 +14,7 @@ import cases
 from cases import case, expect, wait_for
 from company.company_machine import LIMIT_S
 from company.deployment import DOMAIN, INSTALL, Company, token_in
-from release.released import LOWER_LEVEL, released_build
+from release.released import PREVIOUS, released_build
 from telephony.provisioning import ctl_json
 from tools.manual import adapted, blocks, commands
 
@@ -60,7 +60,7 @@ class Trial(Pair):
         for name in self.central:
             self.certify(name)
         im1 = self["im1"]
-        im1.program = [shutil.copy(released_build(LOWER_LEVEL) / "presenced", im1.folder)]
+        im1.program = [shutil.copy(released_build(PREVIOUS) / "presenced", im1.folder)]
         self.follow(commands(BACKUP + "Restore a backup")[:1], "im1")  # an empty node
         im1.ctl("cluster", "init", "--domain", DOMAIN)
         im1.program = ["presenced"]

@@ -24,7 +24,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "deploy/cmake"))
-from release.released import PREVIOUS, RELEASE_0_6_0
+from release.released import PREVIOUS, RELEASES
 from source_groups import groups_of
 
 FOLDERS = ("base", "proto", "replication", "cluster", "admin", "node", "tests")
@@ -97,7 +97,7 @@ def check(build, number, files, flags):
 def check_newer_files(build, units):
     later = (ROOT / ".clang-tidy").read_text().partition("predate the rest")[2]
     checks = ",".join(re.findall(r"(?m)^  - -(\S+)$", later))
-    older = git_paths("ls-tree", "-r", "--name-only", RELEASE_0_6_0)
+    older = git_paths("ls-tree", "-r", "--name-only", RELEASES["0.6.0"])
     newer = {ROOT / name for name in git_paths("ls-files", "-co", "--exclude-standard", "*.[ch]")
              if name not in older}
     headers = "|".join(re.escape(str(path)) for path in newer if path.suffix == ".h")

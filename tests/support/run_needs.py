@@ -15,7 +15,7 @@ PACKAGE_SETS = {"quick": 0, "test": 0, "interop": 40, "migration": 40, "sso": 20
                 "java": 60, "bots": 20, "shells": 10, "desktop": 90, "release": 30, "roots": 40,
                 "containers": 70, "kubernetes": 90, "bench": 90}
 PRESETS = {"asan": 10, "tsan": 150}
-RELEASES = {f"0.{minor}.0": commit for minor, commit in enumerate(released.RELEASES, 1)}
+RELEASES = released.RELEASES
 SETUP_S = PACKAGE_SETS | PRESETS | {version: 0 if commit == released.PREVIOUS else 70
                                     for version, commit in RELEASES.items()}
 # The same without the fixed part, which has these two builds anyway.

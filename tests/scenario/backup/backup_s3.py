@@ -27,7 +27,6 @@ from cases import Skip, case, expect, wait_for
 from clusterwork import REFUSED, USAGE, says
 from messages.uploads import expect_downloads, upload
 from release import debian_root
-from release.released import RELEASE_0_3_0, released_build
 from server import ROOT, Server, free_address
 from wire import signed_in
 
@@ -529,24 +528,6 @@ def the_proxy_reaches_a_bucket_in_the_host_name():
         finally:
             del node().environment["http_proxy"]
             node().ctl("proxy", "update", "--host", "", "--except", "")
-
-
-@case
-def s3_waits_for_the_end_of_an_upgrade():
-    with (
-        contextlib.closing(Server(name="old")) as old,
-        contextlib.closing(Server(name="new", pki=old.pki)) as new,
-    ):
-        build, old.build = old.build, released_build(RELEASE_0_3_0)
-        new.join(old.start())
-        add = ("backupschedule", "add", "s3", "--target", https("upgraded"), *trusting())
-        says(new.ctl(*add, may_fail=True), REFUSED, "on every node", "finish the upgrade")
-        old.stop()
-        old.build = build
-        old.start()
-        wait_for("the new level", lambda: new.ctl(*add, may_fail=True).returncode == 0, 60)
-        new.insist("backup", "run")
-        says(new.ctl("backup", "verify"), 0, "verified")
 
 
 @case

@@ -14,7 +14,7 @@ from cases import case, expect, wait_for
 from clusterwork import DEGRADED, REFUSED, says
 from faults.damage import flip_bit
 from messages.uploads import expect_downloads, stored, upload
-from release.released import RELEASE_0_6_0, released_build
+from release.released import PREVIOUS, released_build
 from server import DOMAIN, Cluster, Server
 from wire import signed_in
 
@@ -147,7 +147,7 @@ def a_scheduled_backup_that_lacks_files_is_no_success():
 def a_trial_upgrade_can_be_restored_into_release_0_6_0():
     with contextlib.closing(Server()) as node, contextlib.closing(Server(name="old")) as old:
         new = node.build
-        node.build = old.build = released_build(RELEASE_0_6_0)
+        node.build = old.build = released_build(PREVIOUS)
         node.start().add_users("alice")
         files = share(node, "alice", 600_000)
         node.build = new  # only presencectl, so far

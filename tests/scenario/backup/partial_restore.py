@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """`backup restore`: one user, one room or a span of time returns to the running cluster."""
+import base64
 import contextlib
 import json
 import pathlib
@@ -15,7 +16,8 @@ from clusterwork import REFUSED, USAGE, Writer, befriend, cluster, says
 from messages.uploads import expect_downloads, stored, upload
 from occupant import entered, hear, say
 from people import bare
-from release.released import RELEASES, released_build
+from release.released import RELEASES
+from release.stored_case import stored_by
 from server import DOMAIN, PASSWORD, Server
 from users import client_view as view
 from wire import CLIENT, Wire, signed_in
@@ -202,18 +204,19 @@ def a_killed_restore_is_finished_by_the_next():
         expect(rows(signed_in(node, "alice")) == before, victim)
 
 
+def prepare_backup(node):
+    populate(node)
+    return base64.b64encode(back_up(node)[0].read_bytes()).decode()
+
+
 @case
 def backups_of_every_release_are_read():
-    for release in reversed(RELEASES):
-        with contextlib.closing(Server()) as node:
-            current, node.build = node.build, released_build(release)
-            populate(node.start())
-            source = back_up(node)
-            node.stop()
-            node.build = current
-            node.start().insist("setting", "set", "deletion.grace_days", 0, "--yes")
+    for release in RELEASES:
+        with stored_by(release, prepare_backup) as (node, backup):
+            (node.folder / "all.backup").write_bytes(base64.b64decode(backup))
+            node.insist("setting", "set", "deletion.grace_days", 0, "--yes")
             node.end_former_grace(NO_GRACE)
-            remove_and_restore(node, source)
+            remove_and_restore(node, (node.folder / "all.backup", *passphrase(node)))
 
 
 @case

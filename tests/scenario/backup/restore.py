@@ -19,7 +19,7 @@ from messages.push_providers import KEY_ID, TEAM, TOPIC, Providers
 from network import Network
 from peering.peers import back_up, peer, peers_of, wait_drained, wait_state
 from people import bare, bodies, condition, fence
-from release.released import RELEASE_0_1_0, RELEASE_0_2_0, RELEASES, released_build
+from release.released import PREVIOUS, released_build
 from release.upgrade_site import DEVICE, UpgradeSite, admin_call
 from server import DOMAIN, PASSWORD, Cluster, Server, free_address
 from sip.sip_site import metric
@@ -42,9 +42,9 @@ class Site(contextlib.ExitStack):
         self.callback(lambda: expect(node.close() in (0, -9), name, "ended badly"))
         return node
 
-    def peered(self, peer_build=None):
+    def peered(self):
         """The original with alice, and its peer with pat."""
-        n1, p1 = self.node("n1").start(), self.node("p1", build=peer_build).start()
+        n1, p1 = self.node("n1").start(), self.node("p1").start()
         for node, user in ((n1, "alice"), (p1, "pat")):
             node.ctl("setting", "set", "peering.outage_after", "3s")
             node.add_users(user)
@@ -222,9 +222,9 @@ def another_cluster_has_the_address_and_the_peer_is_down(site):
     chat(copy, p1)
 
 
-def unreachable_original(site, peer_build=None):
+def unreachable_original(site):
     site.network = site.enter_context(contextlib.closing(Network()))
-    n1, p1 = site.peered(peer_build)
+    n1, p1 = site.peered()
     copy = site.node("spare")
     site.network.cut(n1.address, copy.address)
     return n1, p1, copy, back_up(n1)
@@ -247,24 +247,6 @@ def only_the_peer_reaches_the_original(site):
     expect_untouched(n1, p1, copy)
 
 
-@with_site
-def a_peer_of_release_0_2_0_cannot_say(site):
-    n1, p1, copy, backup = unreachable_original(site, released_build(RELEASE_0_2_0))
-    report = restore(copy, backup)
-    expect(report["state"] == "standby" and "cannot say" in report["text"], report)
-    expect_untouched(n1, p1, copy)
-    n1.kill()
-    says(copy.ctl("cluster", "takeover"), OK, "final")
-    chat(copy, p1)
-    copy.kill()
-    site.network.heal()
-    for node in (copy, n1):
-        node.forget_all()
-    n1.start_blank()  # a new node at the old address shows that the original is gone
-    expect(restore(copy, backup)["state"] == "provisional", copy.tail())
-    chat(copy, p1)
-
-
 def log_in_during_a_drill(copy, backup):
     restore(copy, backup, "--isolated")
     expect(not can_sign_in(copy, "erin", PASSWORD.format("erin")), "it has asked LDAP")
@@ -274,11 +256,12 @@ def log_in_during_a_drill(copy, backup):
     expect(can_sign_in(copy, "erin", "for the drill"), "a local password")
 
 
-def restore_deployment_twice(release):
-    """A backup of that release, at the same address: every feature still works."""
+@case
+def the_deployment_survives_two_restores():
+    """A backup of the previous release, at the same address: every feature still works."""
     with contextlib.closing(Cluster(0)) as cluster:
         n1 = cluster.fresh()
-        current, n1.build = n1.build, released_build(release)
+        current, n1.build = n1.build, released_build(PREVIOUS)
         n1.start()
         with UpgradeSite(cluster) as site:
             site.populate()
@@ -300,25 +283,6 @@ def restore_deployment_twice(release):
                 site.check_telephony()
                 expect(ctl_json(site.t1, "centralprofile", "list") == profiles, "a new profile")
             log_in_during_a_drill(cluster.fresh("drill"), back_up(n1))
-
-
-@case
-def the_deployment_survives_two_restores():
-    for release in RELEASES[1:]:
-        restore_deployment_twice(release)
-
-
-@with_site
-def a_backup_of_the_first_release(site):
-    old = site.node("n1", build=released_build(RELEASE_0_1_0)).start()
-    old.ctl("group", "add", "solo", "n1")
-    old.add_users("alice")
-    copy = site.node("n1")
-    expect(restore(copy, back_up(old))["state"] == "standby", copy.tail())
-    old.kill()
-    says(copy.ctl("cluster", "takeover"), OK, "final")
-    says(copy.ctl("group", "list"), OK, "solo")
-    signed_in(copy, "alice").leave()
 
 
 # ---- Isolation

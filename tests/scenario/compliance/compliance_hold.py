@@ -21,7 +21,7 @@ from faults.node_time import move_time
 from messages import uploads
 from peering.peers import wait_drained
 from people import condition
-from release.released import RELEASE_0_2_0, released_build
+from release.stored_case import stored_by
 from server import DOMAIN, Cluster, Server
 from sip.sip_site import setting
 from telephony.provisioning import ctl_json
@@ -301,31 +301,18 @@ def a_kept_file_expires_for_users():
             expect(event in node.log.read_text(), event, node.tail())
 
 
+def prepare_hold(node):
+    node.add_users("held", "free")
+    node.ctl("archive", "keep", "hold", "held")
+
+
 @case
 def holds_of_release_0_2_0_begin_to_record():
-    def say(node, text):
+    with stored_by("0.2.0", prepare_hold) as (node, _):
         sender, recipient = signed_in(node, "free"), signed_in(node, "held")
-        sender.message(recipient.jid, text, extra=NO_STORE)
-        recipient.wait_message(text)
-        sender.leave()
-        recipient.leave()
-
-    with contextlib.closing(Cluster(0)) as cluster:
-        for _ in range(3):
-            node = cluster.fresh()
-            new, node.build = node.build, released_build(RELEASE_0_2_0)
-            node.join(cluster.nodes[0]) if node is not cluster.nodes[0] else node.start()
-        cluster.nodes[0].add_users("held", "free")
-        cluster.nodes[0].ctl("archive", "keep", "hold", "held")
-        for node in cluster.nodes:
-            expect(node.stop() == 0, node.tail())
-            node.build = new
-            node.start()
-            cluster.wait_well()
-            say(node, f"after {node.name}")
-        joined = cluster.add()  # its snapshot has the record
-        for node in (cluster.nodes[0], joined):
-            expect(texts(node) == ["after n3"], node.name)
+        sender.message(recipient.jid, "after the upgrade", extra=NO_STORE)
+        recipient.wait_message("after the upgrade")
+        expect(texts(node) == ["after the upgrade"], texts(node))
 
 
 if __name__ == "__main__":

@@ -19,7 +19,6 @@ from messages.component_wire import GATEWAY, SECRET, component
 from messages.temporary_watcher import Watcher
 from peering.peers import RelayedServer, peer, subscribe, wait_drained
 from people import chat, condition, roster, state
-from release.released import RELEASE_0_5_0, released_build
 from server import DOMAIN, Cluster
 from sip import agent as sip
 from telephony.provisioning import ctl_json, findings, uds_url, web_session
@@ -421,20 +420,6 @@ def peers_enforce_a_wall_and_keep_a_moved_user_behind_it():
         bank.trader = log_in(west(), bank.trader.name)
         bank.expect_separated()
     bank.expect_joined()
-
-
-@case
-def check_names_a_peer_of_release_0_5_0():
-    programs, old = released_build(RELEASE_0_5_0), RelayedServer(name="old")
-    old.build = programs
-    with contextlib.closing(old), contextlib.closing(RelayedServer(name="new", pki=old.pki)) as new:
-        peer(new.start(), old.start())
-        bank = Bank(new)
-        with bank.wall() as added:
-            expect("does not cover the users of old" in added.stderr, added.stderr)
-            expect(findings(new, "walls")["walls.peers"].endswith(": old"))
-            moved = new.ctl("user", "move", bank.trader.name, "old", may_fail=True)
-            expect("behind a wall" in moved.stderr, moved.stderr)
 
 
 @case

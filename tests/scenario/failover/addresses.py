@@ -16,7 +16,6 @@ import cases
 from cases import case, expect, wait_for
 from failover.named_network import LIMIT_S, NamedCluster
 from peering.peers import back_up, peer, wait_state
-from release.released import RELEASE_0_3_0, released_build
 from server import DOMAIN, Server
 from sip.agent import Agent, set_password
 from wire import CLIENT, signed_in
@@ -251,28 +250,6 @@ def a_node_that_has_lost_its_log_finds_moved_members():
         for node in cluster.nodes:
             node.spawn()
         wait_for("rejoin", lambda: "it has a new id" in cluster.nodes[2].log.read_text(), LIMIT_S)
-        expect_recovered(cluster)
-
-
-@case
-def an_upgraded_cluster_gains_names():
-    with contextlib.closing(NamedCluster()) as cluster:
-        old = cluster.fresh()
-        build, old.build = old.build, released_build(RELEASE_0_3_0)
-        old.start().add_users("ann", "bob")
-        long = cluster.add(host=LONGEST_NAME)
-        cluster.add()
-        cluster.sent = []
-        cluster.wait_settled()
-        send(cluster, long)
-        restart_with(cluster, moved(cluster, [long]))
-        expect_recovered(cluster)
-        expect(LONGEST_NAME not in long.ctl("dns").stdout, "0.3.0 cannot store that name")
-        old.stop()
-        old.build = build
-        old.start()
-        cluster.wait_names_stored()
-        restart_with(cluster, moved(cluster, cluster.nodes))
         expect_recovered(cluster)
 
 

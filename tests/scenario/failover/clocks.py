@@ -19,7 +19,6 @@ from login import tokens
 from messages import uploads
 from messages.archive_query import query, texts
 from people import bare
-from release.released import RELEASE_0_3_0, released_build
 from server import PASSWORD, Cluster, Server
 from telephony.provisioning import Telephony, add_app_user
 from wire import signed_in
@@ -306,29 +305,6 @@ def retention_goes_on_after_a_confirmation():
         node.ctl("cluster", "confirm-time", "--yes")
         pass_time([node], 3700)
         wait_for("deletion", lambda: not archive(node), LIMIT_S)
-
-
-@case
-def a_time_that_release_0_3_0_left_in_the_future_is_repaired():
-    with contextlib.closing(Server(has_clock=True)) as node:
-        current, node.build = node.build, released_build(RELEASE_0_3_0)
-        chat = Chat(node.start())
-        node.ctl("setting", "set", "compliance.record_all", "true")
-        chat.say(node)
-        restart(node, YEAR)
-        restart(node, 0)
-        stuck = [chat.say(node) for _ in range(3)]
-        expect(node.ctl("node", "token", may_fail=True).returncode != 0)
-        node.stop()
-        node.build = current
-        node.start()
-        stuck.append(chat.say(node))
-        expect(chat.misdated(node) == stuck and "clock.log" in findings(node), findings(node))
-        node.ctl("cluster", "confirm-time", "--yes")
-        chat.say(node)
-        expect(not chat.misdated(node, 3 * LIMIT_S) and not findings(node))
-        chat.expect_found_today(node)
-        node.ctl("node", "token")
 
 
 if __name__ == "__main__":

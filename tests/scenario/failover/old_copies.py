@@ -17,7 +17,6 @@ from failover.pairs import (LIMIT_S, archive, node_id, recover, set_up, status, 
                             wait_diverged, wait_rejoined, wait_whole)
 from faults.disk_faults import copy_data, set_back
 from occupant import create, hear, say
-from release.released import RELEASE_0_5_0, released_build
 from server import DOMAIN, PASSWORD, Cluster, Server
 from telephony.provisioning import findings
 from wire import CLIENT, can_sign_in, signed_in
@@ -54,34 +53,6 @@ def reverted_pair(stops_first):
         for node in sorted(made.nodes, key=lambda node: node.name != stops_first):
             node.stop()
         set_back(n2, copy)
-        yield made, newer
-
-
-@contextlib.contextmanager
-def reverted_upgrade(stops_first):
-    """n1 is set back to a snapshot of its data as the only voter of release 0.5.0, whose log has
-    no identity. Both nodes are off. Since the snapshot, bob was disabled."""
-    old = released_build(RELEASE_0_5_0)
-    with contextlib.closing(Cluster(0)) as made:
-        n1, n2 = made.fresh(), made.fresh()
-        new, n1.build, n2.build = n1.build, old, old
-        n2.join(n1.start())
-        n1.insist("setting", "set", "failover.hand_over_vote", "true")
-        set_up(made)
-        n2.stop()
-        n1.stop()
-        copy = copy_data(n1)
-        n1.build = new
-        wait_status(n1.start(), WAITS)
-        wait_whole(made)  # a partner of that release ends the wait too
-        n2.stop()
-        n2.build = new
-        wait_whole(made)
-        newer = write(n1, 5, "newer")
-        n1.ctl("user", "disable", "bob")
-        for node in sorted(made.nodes, key=lambda node: node.name != stops_first):
-            node.stop()
-        set_back(n1, copy)
         yield made, newer
 
 
@@ -150,46 +121,6 @@ def the_messages_of_a_diverged_node_return_by_a_restore():
             n2.ctl("backup", "restore", *source, "--since", "2020-01-01")
             expect_archives(made.nodes, texts)
             expect(sorted(archive(n2, "alice")) == sorted(texts))
-
-
-@case
-def a_snapshot_from_before_an_upgrade_waits_for_its_partner():
-    for stops_first in ("n1", "n2"):
-        with reverted_upgrade(stops_first) as (made, newer):
-            n1, n2 = made.nodes
-            former_id = node_id(n1)
-            spooled = write(n1.start(), 3, "spooled")
-            n1.stop()
-            wait_status(n1.start(), WAITS)
-            n2.spawn()
-            if stops_first == "n2":
-                wait_status(n2, "n1 was set back to an old copy, and n2 has newer data")
-                says(n2.ctl("node", "takeover", "n1", "--yes"), OK, "full service")
-            wait_rejoined(made, n1, former_id)
-            expect_archives(made.nodes, newer + spooled)
-            expect(not is_enabled(n1, "bob"))
-
-
-@case
-def a_snapshot_with_the_former_release_diverges():
-    """That release commits alone at once. Its log ends before or after the partner's."""
-    for count in (3, 100):
-        with reverted_upgrade("n2") as (made, newer):
-            n1, n2 = made.nodes
-            n1.build = released_build(RELEASE_0_5_0)
-            alone = write(n1.start(), count, "alone")
-            n1.stop()
-            n1.build = n2.build
-            n1.start()
-            n2.start()
-            wait_diverged(made.nodes)
-            expect(archive(n2, "carol") == newer and not is_enabled(n2, "bob"))
-            source = back_up(n1)
-            n1.stop()
-            n2.stop()
-            says(recover(n2, "--confirm", DOMAIN), OK)
-            n2.start().ctl("backup", "restore", *source, "--since", "2020-01-01")
-            expect_archives([n2], newer + alone)
 
 
 @case

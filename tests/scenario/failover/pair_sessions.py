@@ -5,7 +5,6 @@
 import contextlib
 import pathlib
 import signal
-import subprocess
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "support"))
@@ -13,7 +12,6 @@ import cases
 from cases import case, expect, wait_for
 from clusterwork import close, clusters
 from occupant import entered, new_room
-from release.released import RELEASE_0_4_0, released_build
 from server import Cluster
 from wire import CLIENT, SM, SM_NS, Wire, show, signed_in
 
@@ -167,27 +165,6 @@ def a_takeover_refuses_the_sessions_of_a_crashed_node():
         signed_in(survivor, "bob").leave()
         for _ in range(2):  # the first refusal ends the session
             expect_refusal_without_count(survivor, alice)
-
-
-@case
-def a_drain_waits_for_the_sessions_of_release_0_4_0():
-    """The new package is installed, and the nodes have not restarted yet."""
-    with contextlib.closing(Cluster(0)) as made:
-        owner, partner = made.fresh(), made.fresh()
-        command = [owner.build / "presencectl", "--socket", owner.folder / "run/admin.sock"]
-        command += ["node", "drain", owner.name, "--timeout", str(LIMIT_S)]
-        owner.build = partner.build = released_build(RELEASE_0_4_0)
-        owner.start().add_users("alice")
-        partner.join(owner)
-        made.wait_well()
-        alice = managed(owner, "alice")
-        with subprocess.Popen(command, stderr=subprocess.PIPE, stdout=subprocess.PIPE) as drain:
-            expect(any(b"has yet to resume" in line for line in drain.stderr), "it did not wait")
-            expect(drain.poll() is None)
-            alice = resumed(partner, alice, 1)
-            rest = drain.stderr.read()
-        expect(drain.returncode == 0 and b"has not resumed" not in rest, rest)
-        alice.leave()
 
 
 if __name__ == "__main__":

@@ -18,7 +18,6 @@ from failover.site_network import SiteNetwork
 from faults.machine_faults import LASTING_S
 from history import faults_of
 from messages.uploads import expect_downloads, slot, stored, transfer, upload
-from release.released import RELEASE_0_3_0, released_build
 from roamer import Roamer
 from server import Cluster
 from wire import CLIENT, Ended, signed_in
@@ -267,24 +266,6 @@ def the_votes_of_a_lost_site_move_and_return():
         for node in (second, *lost):
             node.start()
         wait_votes(first, "aabbw")
-
-
-@case
-def sites_apply_after_the_upgrade():
-    with contextlib.closing(Cluster(0)) as cluster:
-        old = cluster.fresh("a1")
-        build, old.build = old.build, released_build(RELEASE_0_3_0)
-        old.start().add_users("alice")
-        new = add(cluster, "b1")
-        data = os.urandom(3_000_000)
-        for node, other in ((old, new), (new, old)):
-            url = upload(node, signed_in(node, "alice"), data)
-            expect(stored(other, url).exists(), "no copy at", other.name)
-        wait_votes(new, "--")
-        old.build = build
-        restart_in(old, "a")
-        wait_votes(new, "ab")
-        cluster.wait_well(LIMIT_S)
 
 
 if __name__ == "__main__":

@@ -20,7 +20,7 @@ import cases
 from cases import case, expect, wait_for
 from clusterwork import Writer
 from failover.table_files import add_table_files
-from release.released import RELEASES, released_build
+from release.released import PREVIOUS, released_build
 from server import DOMAIN, Cluster, Server
 from sip.sip_site import metric
 from wire import CLIENT, signed_in
@@ -286,24 +286,23 @@ def a_store_of_many_files_is_copied_and_restored():
 @case
 def releases_exchange_snapshots_and_backups():
     """An old node gives a snapshot and a backup to a new one, and gets them from it."""
-    for release in RELEASES:
-        with contextlib.closing(Cluster(0, extra=LIMITS)) as made:
-            old = made.fresh()
-            build, old.build = old.build, released_build(release)
-            fill(old.start(), 2)
-            back_up_and_restore(old, build)
-            new = made.add()
-            expect(metric(new, "snapshots_received_total") == 1, new.tail())
-            back_up_and_restore(new, old.build)
-            while made.leader() is old:
-                old.stop()
-                old.start()
-            late = made.fresh()
-            late.build = old.build
-            late.join(new)
-            expect(re.search("(snapshot|state) received", late.log.read_text()), late.tail())
-            expect(list(new.folder.glob("data/checkpoint-*")), "the new node was not the source")
-            expect_messages(late, ("alice", SMALL_COUNT))
+    with contextlib.closing(Cluster(0, extra=LIMITS)) as made:
+        old = made.fresh()
+        build, old.build = old.build, released_build(PREVIOUS)
+        fill(old.start(), 2)
+        back_up_and_restore(old, build)
+        new = made.add()
+        expect(metric(new, "snapshots_received_total") == 1, new.tail())
+        back_up_and_restore(new, old.build)
+        while made.leader() is old:
+            old.stop()
+            old.start()
+        late = made.fresh()
+        late.build = old.build
+        late.join(new)
+        expect(re.search("(snapshot|state) received", late.log.read_text()), late.tail())
+        expect(list(new.folder.glob("data/checkpoint-*")), "the new node was not the source")
+        expect_messages(late, ("alice", SMALL_COUNT))
 
 
 if __name__ == "__main__":

@@ -15,8 +15,8 @@ from messages import inbox
 from messages.inbox import INBOX, NS, POSITIONS, ROOMS, RSM, entries, entry, unread
 from peering.peers import peer
 from people import bare, chat, close, condition, online, people, server, with_settings
-from release.released import RELEASE_0_3_0, released_build
-from server import DOMAIN, Cluster, Server
+from release.stored_case import stored_by
+from server import DOMAIN, Server
 from wire import CLIENT, show, signed_in
 
 SID = "{urn:xmpp:sid:0}stanza-id"
@@ -336,49 +336,28 @@ def a_peer_has_the_contact_and_the_room():
         expect(entry(ann, bare("ben"))["unread"] == "0")
 
 
+def receive_from(node, sender, text):
+    """Returns the connection of `me`, which has acknowledged the message."""
+    other, me = signed_in(node, sender), signed_in(node, "me", has_presence=False)
+    me.enable(is_resumable=False)
+    me.send("<presence/>")
+    tell(other, me, text)
+    me.send(f"<a xmlns='urn:xmpp:sm:3' h='{me.received}'/>")
+    other.leave()
+    return me
+
+
+def prepare_archives(node):
+    node.add_users("me", "ann", "ben")
+    for sender in ("ben", "ann"):
+        receive_from(node, sender, "old").leave()
+
+
 @case
 def the_archives_of_release_0_3_0_are_listed():
-    """A replica that diverged would stop."""
-    old = released_build(RELEASE_0_3_0)
-    with contextlib.closing(Cluster(0)) as cluster:
-        for _ in range(3):
-            node = cluster.fresh()
-            new, node.build = node.build, old
-            node.join(cluster.nodes[0]) if node is not cluster.nodes[0] else node.start()
-        n1, n2, n3 = cluster.nodes
-        n1.add_users("me", "ann", "ben")
-        cluster.wait_well()
-
-        def upgrade(*nodes):
-            for node in nodes:
-                node.stop()
-                node.build = new
-                node.start()
-                cluster.wait_well()
-
-        def converse(sender, at, text):
-            other, me = signed_in(at, sender), signed_in(n1, "me", has_presence=False)
-            me.enable(is_resumable=False)
-            me.send("<presence/>")
-            message = tell(other, me, text)
-            me.send(f"<a xmlns='urn:xmpp:sm:3' h='{me.received}'/>")
-            other.leave()
-            return me, message
-
-        for sender in ("ann", "ben"):
-            converse(sender, n2, "old")[0].leave()
-        upgrade(n1)
-        me, message = converse("ann", n3, "mixed")
-        chat(me, bare("ann"), marker(message.get("id")))
-        wait_for("a position", lambda: "displayed" in entry(me, bare("ann")), 30)
-        me.leave()
-        me, _ = converse("ann", n3, "unread")
-        expect(unread(me) == {bare("ann"): 1, bare("ben"): 0}, unread(me))
-        me.leave()
-        upgrade(n2, n3)
-        me, _ = converse("ben", n3, "new")
-        expect(list(unread(me).items()) == [(bare("ben"), 1), (bare("ann"), 1)], unread(me))
-        cluster.wait_well()
+    with stored_by("0.3.0", prepare_archives) as (node, _):
+        me = receive_from(node, "ben", "new")
+        expect(list(unread(me).items()) == [(bare("ben"), 1), (bare("ann"), 0)], unread(me))
 
 
 if __name__ == "__main__":

@@ -3,6 +3,7 @@
 """A damaged upload is never served and is replaced from another node. Every upload gets a
 checksum and a second copy."""
 import contextlib
+import functools
 import json
 import os
 import pathlib
@@ -15,7 +16,6 @@ from cases import case, expect, wait_for
 from clusterwork import REFUSED, says
 from faults.damage import flip_bit
 from messages.uploads import expect_downloads, slot, stored, transfer, upload
-from release.released import RELEASE_0_3_0, released_build
 from server import Cluster, Server
 from wire import signed_in
 
@@ -239,40 +239,38 @@ def a_damaged_copy_lets_no_node_go():
         third.process.expect_end(3, LIMIT_S)
 
 
+def drop_checksum(node, url):
+    """Release 0.3.0 left the end of the label zero, and had no checksums of blocks."""
+    path = stored(node, url)
+    with path.open("r+b") as file:
+        file.seek(244)
+        file.write(bytes(LABEL_SIZE - 244))
+    path.with_suffix(".sums").unlink(missing_ok=True)
+
+
 @case
-def files_of_release_0_3_0_get_a_checksum():
-    with contextlib.closing(Cluster(0)) as made:
-        old, new = made.fresh(), made.fresh()
-        build = new.build
-        old.build = new.build = released_build(RELEASE_0_3_0)
-        new.join(old.start())
-        old.add_users("alice")
+def files_without_a_checksum_get_one():
+    with contextlib.closing(Cluster(2)) as made:
+        n1, n2 = made.nodes
+        n1.add_users("alice")
         made.wait_well(LIMIT_S)
-        (url, data), (disputed, right) = put(old, 600_000), put(old, 1000)
-        flip_bit(stored(new, disputed), 0.9)
-
-        def restart(node, programs):
-            node.stop()
-            node.build = programs
-            node.start()
-            made.wait_well(LIMIT_S)
-
-        restart(new, build)
-        wait_for("a checksum", lambda: is_intact(new, url, data), LIMIT_S)
-        mixed, content = put(new, 600_000)
-        stored(old, url).write_bytes(stored(new, url).read_bytes())
-        expect_downloads(old, {url: data, mixed: content})
-        flip_bit(stored(old, mixed))
-        restart(old, build)
-        wait_for("the repair", lambda: is_intact(old, mixed, content), LIMIT_S)
-
+        (url, data), (disputed, right) = put(n1, 600_000), put(n1, 1000)
         for node in made.nodes:
+            node.stop()
+            drop_checksum(node, url)
+            drop_checksum(node, disputed)
+        flip_bit(stored(n2, disputed), 0.9)
+        for node in made.nodes:
+            node.spawn()
+        for node in made.nodes:
+            wait_for("a checksum", functools.partial(is_intact, node, url, data), LIMIT_S)
             wait_for("the dispute", stored(node, disputed, "disputed").exists, LIMIT_S)
-        done = check(old)
+        made.wait_well(LIMIT_S)
+        done = check(n1)
         expect(done.returncode != 0 and "copies differ" in done.stdout, done.stdout)
-        expect(not is_intact(old, disputed, right), "one of two different copies got a checksum")
-        stored(new, disputed, "damaged").parent.mkdir(exist_ok=True)
-        stored(new, disputed).rename(stored(new, disputed, "damaged"))
+        expect(not is_intact(n1, disputed, right), "one of two different copies got a checksum")
+        stored(n2, disputed, "damaged").parent.mkdir(exist_ok=True)
+        stored(n2, disputed).rename(stored(n2, disputed, "damaged"))
         wait_for("the decision", lambda: all(is_intact(n, disputed, right) for n in made.nodes),
                  LIMIT_S)
 

@@ -14,7 +14,7 @@ from peering.moves import archived_body, arriving, give_archive, insert_users, m
 from peering.peers import (RelayedServer, add_peer, back_up, link, peer, peers_of, restore_in_place,
                            subscribe, wait_drained, wait_state)
 from people import bare, bodies, condition, fence, presence_of, presences, roster, sync
-from release.released import RELEASE_0_3_0, released_build
+from release.released import PREVIOUS, released_build
 from server import DOMAIN, PASSWORD, Cluster
 from telephony.provisioning import ctl_json, findings
 from wire import MAM, signed_in, stream_error
@@ -409,9 +409,9 @@ def a_move_continues_under_a_new_leader_and_after_an_outage():
 
 
 @case
-def a_user_moves_to_release_0_3_0_and_back():
+def a_user_moves_to_the_previous_release_and_back():
     new, old = created("new").start(), created("old")
-    old.build = released_build(RELEASE_0_3_0)
+    old.build = released_build(PREVIOUS)
     peer(new, old.start())
     name = new_user(new, "mover", 300)
     mover, alice = signed_in(new, name), signed_in(new, new_user(new, "alice"))

@@ -23,7 +23,7 @@ from failover.chatters import Chatters
 from release import built_package
 from release.debian_root import host
 from release.managed_hosts import Site
-from release.released import LOWER_LEVEL, PREVIOUS, released_package
+from release.released import PREVIOUS, released_package
 from server import DOMAIN, ROOT, START_LIMIT_S, free_address, make_certificate
 from wire import can_sign_in, signed_in
 
@@ -206,7 +206,7 @@ def upgrades_the_previous_release_under_load():
             trial = given | {"presenced_defer_upgrade": True}
             site.play(trial)
             status = json.loads(first.run("presencectl cluster status -o json"))
-            expect(status.get("isUpgradeDeferred", False) == (PREVIOUS == LOWER_LEVEL), status)
+            expect(status.get("isUpgradeDeferred"), status)
             site.play(trial | {"presenced_package_file": str(old),
                                "presenced_allow_downgrade": True})
             expect({one.status()["version"] for one in site.hosts} == {version})

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Clusters of earlier releases are upgraded node by node while users write."""
+"""A deployment of the previous release is upgraded node by node while users write."""
 import contextlib
 import functools
 import json
@@ -11,16 +11,10 @@ import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "support"))
 import cases
-from admin.jobs import document, ended
+from admin.jobs import document
 from cases import case, expect, wait_for
 from clusterwork import OK, REFUSED, Writer, says
-from login import tokens
-from login.identity_provider import (Login, OidcProvider, SamlProvider, encrypt_rsa_1_5,
-                                     expect_refusal)
-from messages import uploads
-from peering.peers import peer, wait_state
-from release.released import (LOWER_LEVEL, PREVIOUS, RELEASE_0_1_0, RELEASE_0_2_0, RELEASE_0_3_0,
-                              RELEASE_0_4_0, RELEASE_0_5_0, RELEASES, released_build)
+from release.released import PREVIOUS, released_build
 from release.upgrade_data import UpgradeData
 from release.upgrade_site import UpgradeSite, admin_call
 from server import DOMAIN, PASSWORD, Cluster, Server
@@ -29,7 +23,6 @@ from telephony.provisioning import findings
 from wire import CLIENT, Wire, show, signed_in
 
 MESSAGES = 150  # of each writer
-SHARED_VERSION = "0.1.0"  # what the programs of 0.1.0 and of 0.2.0 report
 STORE_DAMAGED = 3  # exit status of presenced
 
 
@@ -89,7 +82,7 @@ def check_versions(cluster):
             n["name"]: n["version"] for n in cluster.status(node)["nodes"]}, 60)
         warning = findings(node, "node").get("node.versions", "")
         expect(bool(warning) == is_mixed, node.name, wanted, warning)
-        if is_mixed and wanted[node.name] != SHARED_VERSION:  # a release may name one twice
+        if is_mixed:
             expect(all(version in warning for version in wanted.values()), warning)
         metrics = admin_call(node, "/metrics").text
         expect(f'presenced_build_info{{version="{wanted[node.name]}"}} 1' in metrics, node.name)
@@ -102,22 +95,13 @@ def check_clients_get_no_commit(node):
     alice.leave()
     expect(answer.findtext("*/{jabber:iq:version}version") == release, show(answer))
     answer = epas.post(node, epas.envelope("login", "<username>nobody</username>"))
-    expect(answer.get("cup-version") in (release, "14.0.1"), show(answer))  # 0.4.0: Cisco's
+    expect(answer.get("cup-version") == "14.0.1", show(answer))
 
 
 def change_in_mixed_cluster(node):
     node.ctl("team", "join", "crew", "bob")
     node.ctl("room", "add", "deck", "alice", "--members-only")
     node.ctl("room", "update", "deck", "--name", "Deck")
-
-
-def check_level_2_is_refused(node):
-    """While a node runs a release before 0.3.0."""
-    for arguments in (("user", "rename", "carol", "caro"),
-                      ("room", "update", "deck", "--team", "crew"),
-                      ("message", "send", "early", "--user", "bob"),
-                      ("setting", "set", "rooms.default_listed", "false")):
-        says(node.ctl(*arguments, may_fail=True), REFUSED, "new version")
 
 
 def upgrade(cluster, old, new, after_restart):
@@ -198,103 +182,6 @@ def check_no_downgrade(cluster, node, old, new, new_backup, why):
     cluster.wait_well()
 
 
-def check_downgrade(cluster, node, old, new_backup):
-    """A release of the same command level reads what this tree has written."""
-    restart(cluster, node, old)
-    says(node.ctl("cluster", "verify", *new_backup, may_fail=True), OK)
-    says(node.ctl("user", "show", "alice"), OK, "Engineer")
-
-
-@case
-def shared_names_are_reported_and_can_be_repaired():
-    with contextlib.closing(Server()) as node:
-        new, node.build = node.build, released_build(RELEASE_0_2_0)
-        node.start()
-        node.add_users("alice", "bob")
-        node.ctl("enduser", "add", f"alice@{DOMAIN}", "--address", f"temp@{DOMAIN}")
-        node.ctl("enduser", "add", "desk", "--mail", f"bob@{DOMAIN}")
-        expect(node.stop() == 0, node.tail())
-        node.build = new
-        node.start()
-        says(node.ctl("check", "users", may_fail=True), 4, f"temp@{DOMAIN}", f"desk@{DOMAIN}")
-        refused = node.ctl("user", "role", f"alice@{DOMAIN}", "admin", may_fail=True)
-        says(refused, REFUSED, f"IM address of alice@{DOMAIN}", f"user ID of temp@{DOMAIN}")
-        for name in ("alice", "bob"):
-            signed_in(node, name).leave()
-        node.ctl("user", "export", node.folder / "all.xml")
-        node.ctl("user", "update", "desk", "--title", "Help desk")
-        node.ctl("user", "update", "desk", "--mail", "")
-        node.ctl("user", "update", re.findall(r"\{.*?\}", refused.stderr)[1], "--name", "temp")
-        says(node.ctl("check", "users", may_fail=True), OK)
-
-
-@case
-def a_peer_of_release_0_2_0_keeps_its_files():
-    """Its links work at the other cluster as soon as it is upgraded."""
-    with contextlib.closing(Server(name="east")) as east, \
-            contextlib.closing(Server(name="west", pki=east.pki)) as west:
-        new, west.build = west.build, released_build(RELEASE_0_2_0)
-        for node, name in ((east, "alice"), (west, "grace")):
-            node.start().add_users(name)
-        peer(east, west)
-        files = {uploads.upload(node, signed_in(node, name), name.encode()): name.encode()
-                 for node, name in ((east, "alice"), (west, "grace"))}
-        expect(uploads.transfer(east, "GET", list(files)[1])[0] == 404)
-        expect(west.stop() == 0, west.tail())
-        expect(uploads.transfer(east, "GET", list(files)[1])[0] == 503)
-        west.build = new
-        west.start()
-        wait_state(east, "west", "up")
-        for node in (east, west):
-            uploads.expect_downloads(node, files)
-
-
-@case
-def stored_identity_providers_keep_their_rules_until_they_are_set():
-    with contextlib.closing(Server()) as node, contextlib.closing(OidcProvider(node.pki)) as oidc:
-        new, node.build = node.build, released_build(RELEASE_0_2_0)
-        node.start()
-        node.add_users("alice")
-        tokens.enable(node)
-        saml, oidc.userinfo = SamlProvider(), {"sub": "42"}
-        (node.folder / "idp.xml").write_text(saml.metadata())
-        node.ctl("idp", "add", "corp", "--metadata", node.folder / "idp.xml")
-        node.ctl("idp", "add", "cloud", "--issuer", oidc.issuer, "--client-id", oidc.CLIENT,
-                 "--ca-certificate", node.pki / "ca.pem")
-        metadata = node.ctl("sso", "metadata").stdout
-
-        def by_rsa_1_5():
-            node.ctl("sso", "update", "--provider", "corp")
-            login = Login(node)
-            assertion = saml.sign(saml.assertion(login, "alice"))
-            return login.post(saml.response(encrypt_rsa_1_5(metadata, assertion)))
-
-        def by_email(**claims):
-            node.ctl("sso", "update", "--provider", "cloud")
-            login = Login(node)
-            return oidc.finish(login, oidc.id_token(login, email=f"alice@{DOMAIN}", **claims))
-
-        def check_as_released():
-            tokens.redirected(by_rsa_1_5())
-            tokens.redirected(by_email(xms_edov=False))
-            expect_refusal(node, by_email(email_verified=False), "not a verified")
-
-        check_as_released()
-        expect(node.stop() == 0, node.tail())
-        node.build = new
-        node.start()
-        for name in ("corp", "cloud"):  # another change does not set the new options
-            node.ctl("idp", "update", name, "--user-field", "any", "--scopes", "openid email")
-        check_as_released()
-        says(node.ctl("check", "sso", may_fail=True), 4, "corp accepts", "--key-transport",
-             "cloud selects", "--unverified-email")
-        node.ctl("idp", "update", "corp", "--key-transport", "rsa-oaep")
-        node.ctl("idp", "update", "cloud", "--unverified-email", "refuse")
-        expect_refusal(node, by_rsa_1_5(), "rsa-1_5")
-        expect_refusal(node, by_email(), "not a verified")
-        expect(list(findings(node, "sso")) == ["sso.test"], findings(node, "sso"))
-
-
 def upgrade_site(site, old, new, after_restart):
     """Upgrades all clusters of the site. Returns the central cluster's backup from before."""
     cluster = site.cluster
@@ -315,8 +202,9 @@ def upgrade_site(site, old, new, after_restart):
     return old_backup
 
 
-def upgrade_deployment(release):
-    with cluster_of(release) as (cluster, old, new):
+@case
+def from_the_previous_release():
+    with cluster_of(PREVIOUS) as (cluster, old, new):
         n1, n2, n3 = cluster.nodes
         with UpgradeSite(cluster) as site:
             site.populate()
@@ -333,84 +221,7 @@ def upgrade_deployment(release):
             site.check_every_kind_has_a_sample()
         check_rename(n1)
         new_backup = change_and_restore(cluster, old_backup)
-        if RELEASES.index(release) <= RELEASES.index(LOWER_LEVEL):
-            check_no_downgrade(cluster, n3, old, new, new_backup, "newer version")
-        else:
-            check_downgrade(cluster, n3, old, new_backup)
-
-
-@case
-def a_removed_node_of_release_0_4_0_is_reported():
-    """It keeps running."""
-    with cluster_of(RELEASE_0_4_0) as (cluster, _, new):
-        n1, n2, n3 = cluster.nodes
-        for node in (n1, n2):
-            restart(cluster, node, new)
-        n1.insist("node", "remove", n3.name, "--yes")
-        wait_for("finding", lambda: n3.name in findings(n1, "node").get("node.removed", ""), 60)
-
-
-@case
-def from_the_previous_release():
-    upgrade_deployment(PREVIOUS)
-
-
-@case
-def from_release_0_5_0():
-    upgrade_deployment(RELEASE_0_5_0)
-
-
-@case
-def from_release_0_4_0():
-    upgrade_deployment(RELEASE_0_4_0)
-
-
-@case
-def from_release_0_3_0():
-    upgrade_deployment(RELEASE_0_3_0)
-
-
-@case
-def from_release_0_2_0():
-    with cluster_of(RELEASE_0_2_0) as (cluster, old, new):
-        n1, n2, n3 = cluster.nodes
-        with UpgradeSite(cluster) as site:
-            site.populate()
-            # A push registration of this release outlives a new password.
-            n1.ctl("user", "passwd", "pia", "--password-stdin", stdin="quite another one")
-            site.record_contents()
-
-            def after_restart(node):
-                if node is n2:
-                    change_in_mixed_cluster(n1)
-                    check_level_2_is_refused(n1)
-            old_backup = upgrade_site(site, old, new, after_restart)
-            target, passphrase = site.add_backup_schedule()
-            n1.ctl("backup", "run")  # of the store that the release has written
-            n1.ctl("cluster", "verify", target, *passphrase)
-            site.add_idle_objects()
-            site.check_every_kind_has_a_sample()
-            ended(document(n1, "ldap", "sync", "corp"), unchanged=1)
-            expect(not document(n1, "ldap", "show", "corp")["followRenames"], "it follows renames")
-        check_rename(n1)
-        new_backup = change_and_restore(cluster, old_backup)
         check_no_downgrade(cluster, n3, old, new, new_backup, "newer version")
-
-
-@case
-def from_release_0_1_0():
-    with cluster_of(RELEASE_0_1_0) as (cluster, old, new):
-        n1, n2, n3 = cluster.nodes
-
-        def after_restart(node):
-            if node is n2:
-                says(n1.ctl("domain", "add", "corp.test", may_fail=True), REFUSED,
-                     "not upgraded yet: n3")
-                change_in_mixed_cluster(n1)
-                check_level_2_is_refused(n1)
-        new_backup = change_and_restore(cluster, upgrade(cluster, old, new, after_restart))
-
-        check_no_downgrade(cluster, n3, old, new, new_backup, "later version")
 
 
 if __name__ == "__main__":

@@ -16,7 +16,7 @@ from faults.node_time import move_time
 from messages import uploads
 from messages.archive_query import query, texts
 from peering import peers
-from release.released import RELEASE_0_6_0, released_build
+from release.released import PREVIOUS, released_build
 from server import DOMAIN, Cluster, Server
 from telephony.provisioning import ctl_json, findings, uds_url, web_session
 from wire import signed_in
@@ -57,7 +57,7 @@ def released_cluster(count):
     with contextlib.closing(Cluster(0)) as cluster:
         for number in range(count):
             node = cluster.fresh()
-            new, node.build = node.build, released_build(RELEASE_0_6_0)
+            new, node.build = node.build, released_build(PREVIOUS)
             node.join(cluster.nodes[0]) if number else node.start()
         cluster.nodes[0].add_users("alice", "bob", "carol")
         cluster.wait_well()
@@ -142,7 +142,7 @@ def a_cluster_with_the_opt_in_values():
 @case
 def a_trial_upgrade_keeps_files_that_were_to_last_forever():
     with contextlib.closing(Server(has_clock=True)) as node:
-        new, node.build = node.build, released_build(RELEASE_0_6_0)
+        new, node.build = node.build, released_build(PREVIOUS)
         node.start().add_users("alice")
         node.ctl("setting", "set", "upload.keep_days", 0)
         node.ctl("setting", "set", "archive.days", 1, "--yes")
@@ -166,7 +166,7 @@ def files_after_a_move_back_and_at_a_peer_of_0_6_0():
         contextlib.closing(Server(name="west", pki=east.pki)) as west,
     ):
         new = east.build
-        east.build = west.build = released_build(RELEASE_0_6_0)
+        east.build = west.build = released_build(PREVIOUS)
         peers.peer(east.start(), west.start())
         east.add_users("alice")
         west.add_users("bob")

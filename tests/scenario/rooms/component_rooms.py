@@ -2,20 +2,21 @@
 # SPDX-License-Identifier: Apache-2.0
 """A component is like a federated server: in our rooms, with its own rooms, and for uploads."""
 
-import contextlib
 import html
 import pathlib
 import re
 import sys
+from typing import Any
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "support"))
 import cases
 from cases import case, expect, wait_for
 from clusterwork import close, cluster, online, resume
 from messages.component_wire import GATEWAY, SECRET, component, configured
-from release.released import RELEASE_0_4_0, released_build
-from server import DOMAIN, Server
-from telephony.provisioning import ctl_json, web_session
+from release.released import PREVIOUS, released_build
+from release.stored_case import stored_by
+from server import DOMAIN
+from telephony.provisioning import web_session
 from wire import SM, show, signed_in
 
 BOT, CHANNEL = f"bot@{GATEWAY}/a", f"channel@{GATEWAY}"
@@ -126,34 +127,42 @@ def unread_messages_outlast_its_connection():
     gateway.socket.close()
 
 
+def converse_with_gateway(node: Any, text: str) -> tuple[Any, Any, list[str]]:
+    """Returns the component, alice, and the texts that the component has got."""
+    gateway, alice = component(node), signed_in(node, "alice")
+    contact = f"c{text}@{GATEWAY}"
+    gateway.send(f"<presence from='{contact}' to='alice@{DOMAIN}' type='subscribe'/>")
+    presence_of(alice, contact, "subscribe")
+    alice.send(f"<presence to='{contact}' type='subscribed'/>")
+    alice.message(BOT, text)
+    got = gateway.until("'subscribed'", f"<body>{text}<")
+    return gateway, alice, re.findall("<body>(.)", got)
+
+
+def prepare_unread(node: Any) -> None:
+    node.stop()
+    node.build = released_build(PREVIOUS)
+    node.write_config("defer_upgrade: true\n")
+    node.start().add_users("alice")
+    node.ctl("setting", "set", f"component.{GATEWAY}", "--password-stdin", stdin=SECRET + "\n")
+    gateway, alice, _ = converse_with_gateway(node, "0")
+    alice.leave()
+    gateway.socket.close()
+
+
 @case
 def unread_messages_outlast_an_upgrade() -> None:
     """Command level 3 has other rows for messages and subscription stanzas."""
-    with contextlib.closing(Server()) as node:
-        new, node.build = node.build, released_build(RELEASE_0_4_0)
-        node.start().stop()
-        node.build = new
-        node.write_config("defer_upgrade: true\n")
-        node.start().add_users("alice")
-        node.ctl("setting", "set", f"component.{GATEWAY}", "--password-stdin", stdin=SECRET + "\n")
-        for level, wanted in ((3, ["0"]), (6, ["0", "1"]), (6, ["2"])):
-            expect(ctl_json(node, "cluster", "status")["commandLevel"] == level)
-            gateway, alice = component(node), signed_in(node, "alice")
-            contact = f"c{wanted[-1]}@{GATEWAY}"
-            gateway.send(f"<presence from='{contact}' to='alice@{DOMAIN}' type='subscribe'/>")
-            presence_of(alice, contact, "subscribe")
-            alice.send(f"<presence to='{contact}' type='subscribed'/>")
-            alice.message(BOT, wanted[-1])
-            got = gateway.until("'subscribed'", f"<body>{wanted[-1]}<")
-            expect(re.findall("<body>(.)", got) == wanted, got)
-            if level > 3:
-                gateway.confirm(alice)
-                for _ in range(3):  # commits that follow those of the confirmation
-                    node.ctl("setting", "set", "log.level", "info")
+    with stored_by("0.4.0", prepare_unread) as (node, _):
+        for wanted in (["0", "1"], ["2"]):
+            gateway, alice, got = converse_with_gateway(node, wanted[-1])
+            expect(got == wanted, got)
+            gateway.confirm(alice)
+            for _ in range(3):  # commits that follow those of the confirmation
+                node.ctl("setting", "set", "log.level", "info")
             alice.leave()
             gateway.socket.close()
             node.stop()
-            node.write_config()
             node.start()
 
 

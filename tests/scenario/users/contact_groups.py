@@ -2,10 +2,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """LDAP groups in contact lists, as clients see them, and the migration of former shared groups."""
 
-import contextlib
+import json
 import pathlib
 import sys
-from collections.abc import Iterator
 from typing import Any
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "support"))
@@ -14,13 +13,13 @@ from admin.jobs import add_directory, contacts, document, ended
 from cases import case, expect, wait_for
 from clusterwork import OK, REFUSED, says
 from messages.temporary_watcher import Watcher
-from release.released import RELEASE_0_2_0, released_build
-from server import DOMAIN, PASSWORD, Cluster, old_default
+from release.stored_case import reconnect_directory, same_directory, stored_by
+from server import DOMAIN, PASSWORD, old_default
 from sip.agent import Agent, uri
 from sip.sip_site import sip_users
 from telephony import epas
 from users.ldap_site import Unit, node, run, slapd, to_close
-from users.slapd import GROUPS, SUFFIX, Slapd, group, person, person_dn
+from users.slapd import GROUPS, SUFFIX, group, person
 from wire import CLIENT, SM, Wire, show
 
 ROSTER = "{jabber:iq:roster}"
@@ -282,25 +281,20 @@ def a_large_group_has_presence_on_request() -> None:
     expect("All" not in listed(node()))
 
 
-@contextlib.contextmanager
-def released_cluster(size: int) -> Iterator[tuple[Any, Any]]:
-    """Nodes of release 0.2.0, and this tree's build."""
-    with contextlib.closing(Cluster(0)) as cluster:
-        for _ in range(size):
-            fresh = cluster.fresh()
-            new, fresh.build = fresh.build, released_build(RELEASE_0_2_0)
-            fresh.join(cluster.nodes[0]) if fresh is not cluster.nodes[0] else fresh.start()
-        cluster.wait_well()
-        yield cluster, new
+FORMER_NAMES = ("ann", "ben", "cat", "dan", "eve")
+FORMER_ENTRIES = (
+    *(person(name, displayName=name.title()) for name in FORMER_NAMES),
+    group("Red", "ann", "ben", "cat"),
+    group("Blue", "cat", "dan"),
+)
 
 
-def check_migration(size: int) -> None:
-    names = ["ann", "ben", "cat", "dan", "eve"]
-    entries = [person(name, displayName=name.title()) for name in names]
-    with released_cluster(size) as (cluster, new), contextlib.ExitStack() as stack:
-        first = cluster.nodes[0]
-        server = stack.enter_context(contextlib.closing(Slapd(entries, first.pki))).start()
-        server.add(group("Red", "ann", "ben", "cat"), group("Blue", "cat", "dan"))
+def former_rosters(first: Any) -> Any:
+    return json.loads(json.dumps({name: contacts(first, name) for name in FORMER_NAMES}))
+
+
+def prepare_shared_groups(first: Any) -> Any:
+    with same_directory(first, FORMER_ENTRIES) as server:
         options = ("--sync-groups", "--shared-contact-groups")
         add_directory(first, "staff", server, *options, base=SUFFIX)
         first.ctl("ldap", "sync", "staff")
@@ -311,21 +305,15 @@ def check_migration(size: int) -> None:
         ann.edit("cat", "name='Cat'", "Red", "Friends")
         ann.edit("eve", "name='Own'", "Red")
         ann.leave()
+        return former_rosters(first)
 
-        def upgrade(each: Any) -> None:
-            expect(each.stop() == 0, each.tail())
-            each.build = new
-            each.start()
-            cluster.wait_well()
 
-        for each in cluster.nodes[:-1]:
-            upgrade(each)
-        if size > 1:
-            server.replace(f"cn=Blue,{GROUPS}", member=[person_dn(n) for n in names[1:4]])
-            first.insist("ldap", "sync", "staff")
-            expect("ben" in contacts(first, "dan") and not listed(first), "the former way")
-        before = {name: contacts(first, name) for name in names}
-        upgrade(cluster.nodes[-1])
+@case
+def former_groups_migrate() -> None:
+    with (
+        stored_by("0.2.0", prepare_shared_groups) as (first, before),
+        same_directory(first, FORMER_ENTRIES) as server,
+    ):
 
         def states() -> list[str]:
             jobs = document(first, "job", "list")["objects"]
@@ -333,12 +321,9 @@ def check_migration(size: int) -> None:
 
         wait_for("the migration", lambda: states() == ["succeeded"], 60)
         expect(listed(first)["Red"]["members"] == 3, listed(first))
-        after = {name: contacts(first, name) for name in names}
-        if size > 1:  # the sync of an upgraded leader has cleared the display names
-            for roster in (*before.values(), *after.values()):
-                roster.update({c: (i[0], "", i[2]) for c, i in roster.items() if i[1] == c.title()})
-        expect(after == before, before, after)
-        ann, ben = Client(first, "ann"), Client(cluster.nodes[-1], "ben")
+        expect(former_rosters(first) == before, before, former_rosters(first))
+        reconnect_directory(first, "staff", server)
+        ann, ben = Client(first, "ann"), Client(first, "ben")
         ann.sees(ann.items, "ben")
 
         server.delete(f"cn=Red,{GROUPS}")
@@ -347,19 +332,8 @@ def check_migration(size: int) -> None:
         first.ctl("ldap", "sync", "staff")
         ben.resume_at(first)
         ben.sees({})
-        own = {"eve": ("none", ["Red"])} if size == 1 else {}  # a sync of the former kind drops it
-        ann.sees({"cat": ("both", ["Friends"]), **own})
+        ann.sees({"cat": ("both", ["Friends"]), "eve": ("none", ["Red"])})
         expect(contacts(first, "cat") == {"ann": ("both", "", [])}, contacts(first, "cat"))
-
-
-@case
-def former_groups_migrate() -> None:
-    check_migration(1)
-
-
-@case
-def former_groups_migrate_after_the_last_node() -> None:
-    check_migration(3)
 
 
 if __name__ == "__main__":

@@ -13,7 +13,6 @@ import cases
 from admin.jobs import add_directory, document, ended
 from cases import case, expect
 from portable import scram
-from release.released import RELEASE_0_5_0, released_build
 from server import DOMAIN, PASSWORD, Cluster
 from sip.sip_site import metric
 from users.slapd import Slapd, person, person_dn
@@ -69,9 +68,8 @@ class Client(Wire):
 
 
 @contextlib.contextmanager
-def site(released_count: int = 0) -> Iterator[tuple[Any, Any]]:
-    """Three nodes, of which the first ones run release 0.5.0. Every watcher has all contacts, and
-    no sync has named them yet."""
+def site() -> Iterator[tuple[Any, Any]]:
+    """Three nodes. Every watcher has all contacts, and no sync has named them yet."""
     items = "".join(
         f"<item jid='{name}@{DOMAIN}' name='{NICKNAMES.get(name, '')}' subscription='to'/>"
         for name in CONTACTS
@@ -82,12 +80,7 @@ def site(released_count: int = 0) -> Iterator[tuple[Any, Any]]:
         for name in (*WATCHERS, *CONTACTS, "dan")
     )
     with contextlib.ExitStack() as stack:
-        cluster = stack.enter_context(contextlib.closing(Cluster(0)))
-        for number in range(3):
-            node = cluster.fresh()
-            if number < released_count:
-                node.build = released_build(RELEASE_0_5_0)
-            node.join(cluster.nodes[0]) if number else node.start()
+        cluster = stack.enter_context(contextlib.closing(Cluster(3)))
         cluster.wait_well()
         first = cluster.nodes[0]
         file = first.folder / "users.xml"
@@ -167,20 +160,6 @@ def a_resumed_client_gets_the_names_after_a_failover() -> None:
         ben.resume_at(other)
         for client in (ann, ben):
             client.sees("Prof")
-
-
-@case
-def a_mixed_cluster_writes_the_rosters() -> None:
-    with site(released_count=1) as (cluster, slapd):
-        old, new, _ = cluster.nodes
-        clients = [Client(old, "ann"), Client(new, "ben")]
-        before = metric(new, "store_written_rows_total")
-        rename(new, slapd, "Dr")
-        for client in clients:
-            client.sees("Dr")
-        rows = metric(new, "store_written_rows_total") - before
-        expect(rows > len(WATCHERS) * len(CONTACTS), rows)
-        expect(clients[0].version == clients[1].version)
 
 
 if __name__ == "__main__":

@@ -16,7 +16,7 @@ import cases
 from cases import case, expect, wait_for
 from people import bare, close, server, shared_settings, with_settings
 from portable import scram
-from release.released import RELEASE_0_5_0, released_build
+from release.stored_case import stored_by
 from server import DOMAIN, PASSWORD, Server
 from users import client_view as view
 from wire import SASL, Wire, can_sign_in, show, signed_in
@@ -248,18 +248,18 @@ def a_merge_knows_the_contacts_of_a_long_roster():
     expect("260 items imported" in said, "the former account's digests were used", said)
 
 
+def prepare_import(node):
+    (node.folder / "import.xml").write_text(document(user("old", contact("x", "y"))))
+    node.ctl("user", "import", node.folder / "import.xml")
+    remove_contacts(node, "old", "x")
+
+
 @case
 def a_merge_knows_the_digests_of_release_0_5_0():
-    with contextlib.closing(Server()) as node:
-        new, node.build = node.build, released_build(RELEASE_0_5_0)
-        file = node.start().folder / "import.xml"
-        file.write_text(document(user("old", contact("x", "y"))))
-        node.ctl("user", "import", file)
-        remove_contacts(node, "old", "x")
-        expect(node.stop() == 0, node.tail())
-        node.build = new
+    with stored_by("0.5.0", prepare_import) as (node, _):
+        file = node.folder / "import.xml"
         file.write_text(document(user("old", contact("x", "y", "z"))))
-        said = node.start().insist("user", "import", file, "--merge").stdout
+        said = node.insist("user", "import", file, "--merge").stdout
         expect("1 items imported, 1 already present, 1 deleted here" in said, said)
 
 

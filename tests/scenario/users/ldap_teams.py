@@ -13,10 +13,10 @@ from admin.rsyslog import Rsyslog
 from cases import case, expect, wait_for
 from clusterwork import OK, REFUSED, says
 from occupant import enter, new_room
-from release.released import RELEASE_0_3_0, released_build
-from server import DOMAIN, PASSWORD, Cluster
+from release.stored_case import reconnect_directory, same_directory, stored_by
+from server import DOMAIN, PASSWORD
 from users.ldap_site import Unit, node, run, slapd, teams, to_close
-from users.slapd import GROUPS, SUFFIX, Slapd, entry, group, person, person_dn
+from users.slapd import GROUPS, SUFFIX, Slapd, entry, group, person
 from wire import Wire, can_sign_in
 
 ROSTER = "{jabber:iq:roster}"
@@ -380,37 +380,25 @@ def a_large_team_is_renamed_in_steps():
     expect(account("all999", "archive") == "standard", "the rename left a hold behind")
 
 
-@case
-def teams_of_release_0_3_0_are_linked_at_their_next_sync():
-    with contextlib.ExitStack() as stack:
-        cluster = stack.enter_context(contextlib.closing(Cluster(0)))
-        for _ in range(3):
-            member = cluster.fresh()
-            new, member.build = member.build, released_build(RELEASE_0_3_0)
-            member.join(cluster.nodes[0]) if member is not cluster.nodes[0] else member.start()
-        first = cluster.nodes[0]
-        entries = [*map(person, ("ann", "ben", "cat")), group("Deals", "ann", "ben")]
-        directory = Slapd([*entries, group("Other", "ann")], pki=first.pki)
-        stack.enter_context(contextlib.closing(directory)).start()
+UNLINKED = (*map(person, ("ann", "ben", "cat")), group("Deals", "ann"), group("Other", "ann"))
+
+
+def prepare_teams(first):
+    with same_directory(first, UNLINKED) as directory:
         options = ("--sync-groups", "--enterprise-groups", "--group-search-base", SUFFIX)
         add_directory(first, "corp", directory, *options)
         first.ctl("ldap", "sync", "corp")
-        first.ctl("archive", "keep", "hold", "@Deals")
-        first.ctl("archive", "keep", "forever", "ben")
-        first.ctl("contact-group", "assign", "Deals", "cat")
-        for member in cluster.nodes:
-            if member is cluster.nodes[-1]:
-                says(first.ctl("team", "leave", "Deals", "ann", may_fail=True), REFUSED, "upgraded")
-                expect(member.stop() == 0, member.tail())  # so that an upgraded node leads
-                directory.replace(f"cn=Deals,{GROUPS}", member=person_dn("ann"))
-                first.insist("ldap", "sync", "corp")
-                expect(account("ben", "archive", first) == "hold")
-                expect(document(first, "audit", "replaces the policy forever")["records"])
-            else:
-                expect(member.stop() == 0, member.tail())
-            member.build = new
-            member.start()
-            cluster.wait_well()
+    first.ctl("archive", "keep", "hold", "@Deals")
+    first.ctl("contact-group", "assign", "Deals", "cat")
+
+
+@case
+def teams_of_release_0_3_0_are_linked_at_their_next_sync():
+    with (
+        stored_by("0.3.0", prepare_teams) as (first, _),
+        same_directory(first, UNLINKED) as directory,
+    ):
+        reconnect_directory(first, "corp", directory)
         directory.delete(f"cn=Other,{GROUPS}")
         directory.add(group("Other", "cat"))
         first.ctl("ldap", "sync", "corp")

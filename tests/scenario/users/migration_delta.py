@@ -15,10 +15,10 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "support"))
 import cases
 import occupant
 from admin.jobs import add_directory, contacts, document, user
-from cases import case, expect, wait_for
+from cases import case, expect
 from people import bare
-from release import released
-from server import DOMAIN, Cluster, Server
+from release.stored_case import stored_by
+from server import DOMAIN, Server
 from users import cisco_database as cisco, client_view
 from users.slapd import Slapd, person
 from wire import CLIENT, show, signed_in
@@ -325,28 +325,15 @@ def a_message_to_a_user_who_has_not_moved_bounces():
     alice.leave()
 
 
+def prepare_migration(earlier):
+    earlier.add_users("alice", "bob", "carol")
+    migrate(at=earlier, is_dated=False, **tables_of("hr", "Spring", SPRING, membersonly=0))
+
+
 @case
 def a_migration_of_release_0_3_0_is_continued():
-    first = tables_of("hr", "Spring", SPRING, membersonly=0)
-    second = tables_of("hr", "Spring", AUTUMN, membersonly=1)
-    second["enduser"] = "USER ID,LAST NAME\nbob,B\n"
-    with contextlib.closing(Cluster(0)) as cluster:
-        for _ in range(3):
-            earlier = cluster.fresh()
-            newest, earlier.build = earlier.build, released.released_build(released.RELEASE_0_3_0)
-            earlier.join(cluster.nodes[0]) if cluster.living() else earlier.start()
-        cluster.nodes[0].add_users("alice", "bob", "carol")
-        migrate(at=cluster.nodes[0], is_dated=False, **first)
-        for upgraded in cluster.nodes:
-            upgraded.stop()
-            upgraded.build = newest
-            upgraded.start()
-            cluster.wait_well()
-            if upgraded is cluster.nodes[0]:
-                expect_notes(migrate(at=upgraded, **second), "once every node", CAROL)
-                marked = upgraded.ctl("user", "update", "bob", "--not-moved", may_fail=True)
-                expect("on every node" in marked.stderr, marked)
-        wait_for("the new level", lambda: counted(migrate(at=upgraded, **second)))
+    with stored_by("0.3.0", prepare_migration) as (upgraded, _):
+        expect(counted(migrate(at=upgraded, **tables_of("hr", "Spring", AUTUMN, membersonly=1))))
         options, members = room("hr", upgraded)
         expect(options["membersOnly"] and members == SPRING | AUTUMN, options, members)
 

@@ -22,7 +22,7 @@ from messages import uploads
 from network import Network
 from peering.peers import RelayedServer, peer, wait_drained
 from people import bare, condition
-from release.released import RELEASE_0_3_0, released_build
+from release.released import PREVIOUS, released_build
 from server import PASSWORD, Cluster, Server
 from telephony.provisioning import Telephony, add_app_user
 from users.slapd import Slapd, person, person_dn
@@ -439,10 +439,10 @@ def searches_logins_and_traces_keep_two_people_apart():
 
 
 @case
-def a_telephony_cluster_and_a_peer_of_release_0_3_0_keep_working():
+def a_telephony_cluster_and_a_peer_of_the_previous_release_work():
     s = hire("olga")
     old_t1, old_peer = Telephony("t2", pki=s.n1.pki), Server(name="p2", pki=s.n1.pki)
-    old_t1.build = old_peer.build = released_build(RELEASE_0_3_0)
+    old_t1.build = old_peer.build = released_build(PREVIOUS)
     add_directory(start(old_t1), "corp", s.slapd)
     sync(old_t1)
     old_t1.ctl("ldapauth", "update", "--enabled")

@@ -15,19 +15,10 @@ from server import ROOT
 sys.path.insert(0, str(ROOT / "deploy/cmake"))
 from source_groups import groups_of
 
-RELEASE_0_1_0 = "a33fadf"
-RELEASE_0_2_0 = "346ed9f4"  # its programs report 0.1.0
-RELEASE_0_3_0 = "ec5906a7"
-RELEASE_0_4_0 = "d7c63ba8"
-RELEASE_0_5_0 = "7d95d61c"
-RELEASE_0_6_0 = "72c8060c"
-RELEASES = (RELEASE_0_1_0, RELEASE_0_2_0, RELEASE_0_3_0, RELEASE_0_4_0, RELEASE_0_5_0,
-            RELEASE_0_6_0)
-# The baseline of the upgrade test and the benchmarks.
-PREVIOUS = RELEASES[-1]
-# The last release with a lower command level than this tree's. Only from there can an upgrade be
-# deferred, and a later release still opens this tree's data.
-LOWER_LEVEL = RELEASE_0_6_0
+RELEASES = {"0.1.0": "a33fadf", "0.2.0": "346ed9f4", "0.3.0": "ec5906a7", "0.4.0": "d7c63ba8",
+            "0.5.0": "7d95d61c", "0.6.0": "72c8060c"}
+# Tests run only this release. The others are built to save their data, and for one benchmark.
+PREVIOUS = RELEASES["0.6.0"]
 LAYERS = ("base", "proto", "replication", "cluster", "admin", "node")
 LIBRAFT = ROOT / "build/libraft"
 UNITY_BUILD = """function(compile_by_folder)

@@ -6,10 +6,8 @@ Run it once for each new release. Never replace an archive to let a test pass.
 Its keys and passwords belong to no real cluster.
 """
 
-import io
 import json
 import sys
-import tarfile
 from pathlib import Path
 from typing import NamedTuple
 
@@ -18,9 +16,9 @@ from cases import expect, wait_for
 from messages import uploads
 from occupant import SERVICE, administrate, configure, entered, hear, moderate, say
 from release.released import RELEASES, released_build
-from release.stored_site import (FOLDER, LIMIT_S, PASSWORD, PEP_NODE, ROOM, SAVED_S, SETTINGS,
-                                 USERS, applied_index, cluster_at, contents, log_in,
-                                 passphrase_options)
+from release.stored_site import (LIMIT_S, PASSWORD, PEP_NODE, ROOM, SAVED_S, SETTINGS,
+                                 USERS, applied_index, cluster_at, contents, files_of, log_in,
+                                 passphrase_options, write_archive)
 from server import DOMAIN
 from wire import show
 
@@ -33,6 +31,7 @@ class Recipe(NamedTuple):
 
 
 RECIPES = {f"0.{level + 1}.0": Recipe(level + 1, level) for level in range(len(RELEASES))} | {
+    "0.5.0-deferred": Recipe(103, level=3, upgrade=4),
     "0.6.0-deferred": Recipe(101, level=4, upgrade=5),
     "0.6.0-lost-member": Recipe(102, level=2, upgrade=5, has_lost_member=True),
 }
@@ -68,6 +67,10 @@ COMMANDS = (
     (4, "deleted restore user extra"),
     (5, "wall add shifts day night --yes"),
 )
+
+
+def build_of(level):
+    return released_build(list(RELEASES.values())[level])
 
 
 def change(wire, payload):
@@ -166,10 +169,12 @@ def upgrade(cluster, recipe):
         cluster.nodes[1].kill()
     for node in cluster.living():
         node.stop()
-        node.build = released_build(RELEASES[recipe.upgrade])
+        node.build = build_of(recipe.upgrade)
         node.write_config("" if recipe.has_lost_member else "defer_upgrade: true\n")
         node.start()
     cluster.leader()
+    # At level 3, release 0.5.0 creates a team with other writes than 0.4.0.
+    cluster.living()[-1].insist("team", "join", "evening", "extra")
 
 
 def crash(cluster, recipe, facts):
@@ -191,21 +196,11 @@ def crash(cluster, recipe, facts):
     wire.cut()
 
 
-def write_archive(name, files):
-    """Without owners and times. RocksDB's text logs describe the machine, so they are left out."""
-    with tarfile.open(FOLDER / f"{name}.tar.xz", "w:xz", preset=9) as archive:
-        for path, content in sorted(files.items()):
-            if not path.rpartition("/")[2].startswith("LOG"):
-                member = tarfile.TarInfo(path)
-                member.size, member.mode = len(content), 0o600
-                archive.addfile(member, io.BytesIO(content))
-
-
 def save(name, recipe):
     with cluster_at(recipe.number, SAVED_S) as cluster:
         n1, _, n3 = cluster.nodes
         for node in cluster.nodes:
-            node.build = released_build(RELEASES[recipe.level])
+            node.build = build_of(recipe.level)
             node.start() if node is n1 else node.join(n1)
         cluster.wait_well()
         add_people(n3, recipe.level)
@@ -222,12 +217,8 @@ def save(name, recipe):
         expect(n3.status().get("commandLevel", recipe.level) == recipe.level, n3.status())
         saved = cluster.living()
         crash(cluster, recipe, facts)
-        files |= {
-            f"{node.name}/{path.relative_to(node.folder / 'data')}": path.read_bytes()
-            for node in saved
-            for path in (node.folder / "data").rglob("*")
-            if path.is_file()
-        }
+        for node in saved:
+            files |= files_of(node)
         files["facts.json"] = json.dumps(facts, indent=1).encode()
         write_archive(name, files)
 

@@ -8,7 +8,9 @@ certificate or retention period ever ends.
 """
 
 import contextlib
+import io
 import json
+import tarfile
 import tempfile
 import time
 from pathlib import Path
@@ -46,6 +48,36 @@ def cluster_at(number, clock_s):
             node.write_config()
         set_clocks(cluster.nodes, clock_s)
         yield cluster
+
+
+def read_archive(name):
+    with tarfile.open(FOLDER / f"{name}.tar.xz") as archive:
+        return {member.name: archive.extractfile(member).read() for member in archive}
+
+
+def unpack(files, prefix, folder):
+    for name, content in files.items():
+        if name.startswith(prefix):
+            path = folder / name.removeprefix(prefix)
+            path.parent.mkdir(parents=True, exist_ok=True)
+            path.touch(0o600)
+            path.write_bytes(content)
+
+
+def files_of(node):
+    data = node.folder / "data"
+    paths = (path for path in data.rglob("*") if path.is_file())
+    return {f"{node.name}/{path.relative_to(data)}": path.read_bytes() for path in paths}
+
+
+def write_archive(name, files):
+    """Without owners and times. RocksDB's text logs describe the machine, so they are left out."""
+    with tarfile.open(FOLDER / f"{name}.tar.xz", "w:xz", preset=9) as archive:
+        for path, content in sorted(files.items()):
+            if not path.rpartition("/")[2].startswith("LOG"):
+                member = tarfile.TarInfo(path)
+                member.size, member.mode = len(content), 0o600
+                archive.addfile(member, io.BytesIO(content))
 
 
 def set_clocks(nodes, clock_s):

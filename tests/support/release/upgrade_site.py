@@ -2,8 +2,8 @@
 """A deployment with every kind of configuration object and of token, for the upgrade scenario.
 
 Around a central cluster it has a peer cluster p1, the telephony clusters t1 (ILS hub) and t2
-(spoke), and servers for LDAP, SAML, push and calendars. The central cluster's build creates
-everything; the check methods then work on any build.
+(spoke), and servers for LDAP, SAML, push and calendars. The other clusters begin with the
+previous release. The check methods work on any build.
 """
 import base64
 import contextlib
@@ -19,13 +19,14 @@ from login import tokens
 from login.identity_provider import Login, SamlProvider
 from messages.push_providers import KEY_ID, TEAM, TOPIC, Providers
 from peering import peers
+from release.released import PREVIOUS, released_build
 from server import DOMAIN, PASSWORD, ROOT, Server, free_address
 from sip.calendars import Exchange
 from telephony import epas, ils_site
 from telephony.provisioning import (Axl, Telephony, add_app_user, ctl_json, im_servers, login_of,
                                     web_session)
 from users.slapd import Slapd, person
-from wire import can_sign_in, show, signed_in
+from wire import CLIENT, can_sign_in, show, signed_in
 
 LIMIT_S = 60
 SASL2, FAST = "urn:xmpp:sasl:2", "urn:xmpp:fast:0"
@@ -206,7 +207,7 @@ class UpgradeSite(contextlib.ExitStack):
 
     def start(self, node):
         self.callback(lambda: expect(node.close() == 0, node.name, "ended badly"))
-        node.build = self.n1.build
+        node.build = released_build(PREVIOUS)
         return ils_site.name_cluster(node.start())
 
     def add_directory(self):
@@ -230,10 +231,8 @@ class UpgradeSite(contextlib.ExitStack):
             node.ctl("profile", "add", "central", "--im-primary", "n1", "--default")
         for name in ("fay", "rex"):
             ils_site.add_user(t1, name, "--im-enabled=false", "--publish-phone-presence")
-        # Release 0.2.0 stores no partition, and its lines match any.
-        has_partitions = "--partition" in t1.ctl("line", "add", "--help").stdout
         t1.ctl("line", "add", 1001, "--user", "fay", "--device", "SEP0000000000F1",
-               *(("--partition", "PT-Seoul") if has_partitions else ()))
+               "--partition", "PT-Seoul")
         add_app_user(t1, "axl", "axl")
         self.telephony_grants = Grants(t1)
         ils_site.join(t1, "hub")
@@ -326,7 +325,7 @@ class UpgradeSite(contextlib.ExitStack):
         self.saml_metadata = n1.ctl("sso", "metadata").stdout
 
     def add_backup_schedule(self):
-        """Needs release 0.3.0. Returns the target, and the options with its passphrase."""
+        """Returns the target, and the options with its passphrase."""
         target, secret = self.n1.folder / "backups", self.n1.folder / "schedule-passphrase"
         target.mkdir()
         secret.write_text("correct horse\n")
@@ -336,7 +335,7 @@ class UpgradeSite(contextlib.ExitStack):
         return target, passphrase
 
     def add_idle_objects(self):
-        """Needs release 0.3.0. Without a host, the syslog server and the proxy are not used."""
+        """Without a host, the syslog server and the proxy are not used."""
         self.n1.ctl("syslog", "update", "--facility", "16")
         self.n1.ctl("proxy", "update", "--port", "8080")
         self.n1.ctl("feed", "add", "disabled", "--host", free_address(), "--database", "im",
@@ -387,14 +386,24 @@ class UpgradeSite(contextlib.ExitStack):
             for other in self.cluster.nodes:
                 expect(access_works(other, token), other.name, "refuses a token of", node.name)
 
+    def pass_status(self, sender, receiver):
+        """A node of 0.6.0 loses a peer's presence when its route to another node changes, as it
+        does 3 s after a restart. So the status is set again while such a node runs."""
+        has_old = any(node.build == released_build(PREVIOUS) for node in self.cluster.nodes)
+        for limit_s in (5, LIMIT_S) if has_old else (LIMIT_S,):
+            text = f"text {next(self.numbers)}"
+            sender.send(f"<presence><status>{text}</status></presence>")
+            with contextlib.suppress(TimeoutError):
+                receiver.until(lambda e, t=text: e.findtext(CLIENT + "status") == t, limit_s)
+                return text
+        raise AssertionError(f"{receiver.jid} has not got the status of {sender.jid}")
+
     def check_peer(self, node):
         peers.wait_state(node, "p1", "up")
         peers.wait_state(self.p1, "n1", "up")
         fay, pat = signed_in(node, "fay"), signed_in(self.p1, "pat")
         for sender, receiver in ((fay, pat), (pat, fay)):
-            text = f"text {next(self.numbers)}"
-            sender.send(f"<presence><status>{text}</status></presence>")
-            receiver.until(lambda e, t=text: e.findtext("{jabber:client}status") == t, LIMIT_S)
+            text = self.pass_status(sender, receiver)
             sender.message(receiver.jid, text)
             receiver.wait_message(text, LIMIT_S)
         fay.leave()
