@@ -79,7 +79,8 @@ def expect_held_back(node, *members):
     expect(named_after("not upgraded yet:", refused.stderr) == members, refused)
     expect(node.ctl("cluster", "wait", "--timeout", 1, may_fail=True).returncode != 0)
     backup = (node.folder / "held.backup", *passphrase_options(node))
-    node.ctl("cluster", "backup", *backup)
+    written = node.ctl("cluster", "backup", *backup, may_fail=True)  # it warns of a lost member
+    expect("1 uploaded files" in written.stdout, written)
     node.ctl("cluster", "verify", *backup)
 
 

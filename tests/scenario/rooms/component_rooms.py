@@ -144,6 +144,7 @@ def prepare_unread(node: Any) -> None:
     node.build = released_build(PREVIOUS)
     node.write_config("defer_upgrade: true\n")
     node.start().add_users("alice")
+    node.ctl("setting", "set", "xmpp.component_ping", "true")
     node.ctl("setting", "set", f"component.{GATEWAY}", "--password-stdin", stdin=SECRET + "\n")
     gateway, alice, _ = converse_with_gateway(node, "0")
     alice.leave()
