@@ -286,7 +286,8 @@ def a_refresh_moves_only_what_does_not_fit():
             report, times = Path(folder, "junit.xml"), Path(folder, "times.txt")
             write_junit(list(results), report)
             times.touch()
-            run_slices.write(run_times.refreshed(run_slices.read(), read_junit(report)), times)
+            balanced = run_times.refreshed(run_slices.read(), [])
+            run_slices.write(run_times.refreshed(balanced, read_junit(report)), times)
             return {entry.name: entry for entry in run_slices.read(times)}
 
     def measured(state, seconds):
@@ -417,7 +418,7 @@ def ci_adds_what_fits_and_repeats_nothing():
     jobs = run_slices.jobs(run_slices.read())
     scripts = [job for job in jobs if job.script and job.part != "sanitized"]
     change = {PurePath("base/util/a.c"): 1}
-    for number in (FIXED, 1, run_slices.count(run_slices.read())):
+    for number in (1, run_slices.count(run_slices.read()), FIXED):
         plan = run_plan.for_ci(jobs, number, change)
         expect(plan.changed and plan.left_out and plan.seconds <= run_plan.CI_LIMIT_S, number)
         planned = keys(plan.jobs + plan.left_out)
