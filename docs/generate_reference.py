@@ -216,8 +216,8 @@ def temporary_cluster(build: Path, keys: Sequence[NodeKey]) -> Iterator[Path]:
 
 def settings_page(program: Path, socket: Path) -> str:
     listed = json.loads(run(program, "--socket", socket, "setting", "list", "-o", "json"))
-    rows = [(code(s["currentName"]), code(s.get("standard", "")), prose(s.get("range", "")),
-             prose(s["help"]) + (f" Also `{s['name']}`." if s["name"] != s["currentName"] else ""))
+    rows = [(code(s["name"]), code(s.get("standard", "")), prose(s.get("range", "")),
+             prose(s["help"]))
             for s in listed["settings"]]
     return page(
         "Cluster settings",

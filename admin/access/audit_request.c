@@ -21,8 +21,7 @@ static bool audit_request_is_plain_setting(const json_t *request)
 {
     const char *name = json_string_value(json_object_get(request, "name"));
     for (size_t i = 0; name && i < cluster_settings_table.key_count; i++)
-        if (strcmp(cluster_settings_table.keys[i].name, cluster_settings_stored_name(name)) ==
-            0)
+        if (strcmp(cluster_settings_table.keys[i].name, name) == 0)
             return !cluster_settings_table.keys[i].is_secret;
     return false;
 }

@@ -98,7 +98,7 @@ static bool preview_take_setting(struct rpc_call *call,
                                  struct preview_count *p)
 {
     CLEANUP(strbuf_done) struct strbuf why = {0};
-    const struct span name = span_text(cluster_settings_stored_name(request->setting));
+    const struct span name = span_text(request->setting);
     const int rc = request->value[0]
                        ? settings_set(&cluster_settings_table, &p->settings, name,
                                       span_text(request->value), &why)

@@ -54,18 +54,18 @@ static Admin__Setting *setting_make(struct rpc_call *call, const struct settings
                                     const struct cluster_settings *values)
 {
     const struct statedb_view *view = replica_view(services_context_of(call)->replica);
+    const char *stored_name = setting_history_stored_name(key->name);
     READ_OWNED Store__SettingRow *row = NULL;
     CLEANUP(strbuf_done) struct strbuf text = {0};
     Admin__Setting *setting = arena_zeroed(&call->arena, sizeof(*setting));
     admin__setting__init(setting);
-    setting->name = UNCONST(key->name);
-    setting->current_name = UNCONST(cluster_settings_current_name(key->name));
+    setting->name = setting->current_name = UNCONST(key->name);
     setting->is_secret = key->is_secret;
     setting->standard = UNCONST(key->standard);
     setting->help = UNCONST(key->help);
-    setting->is_set = read_setting(view, key->name, &row) == 1;
+    setting->is_set = read_setting(view, stored_name, &row) == 1;
     (void)read_version(services_context_view(call), STORE__PRECONDITION__KIND__SETTING,
-                       key->name, &setting->version);
+                       stored_name, &setting->version);
     settings_get_text(key, values, &text);
     if (key->is_secret && text.size) {
         strbuf_wipe(&text);
@@ -104,12 +104,16 @@ static void admin_setting_list(struct rpc_call *call, const Admin__ListSettingsR
 /* Looks up a setting by name, or fails the call and returns NULL. */
 static const struct settings_key *setting_find(struct rpc_call *call, const char *name)
 {
-    const struct settings_key *key =
-        settings_find(&cluster_settings_table, span_text(cluster_settings_stored_name(name)));
+    const struct settings_key *key = settings_find(&cluster_settings_table, span_text(name));
     if (key)
         return key;
     CLEANUP(strbuf_done) struct strbuf why = {0};
-    (void)settings_check(&cluster_settings_table, span_text(name), SPAN(""), &why);
+    const struct span present = setting_history_present_name(span_text(name));
+    if (span_is(present, name))
+        (void)settings_check(&cluster_settings_table, present, SPAN(""), &why);
+    else
+        strbuf_printf(&why, "unknown setting \"%s\"; did you mean %.*s?", name,
+                      SPAN_ARG(present));
     rpc_call_fail(call, RPC_STATUS_NOT_FOUND, "presencectl setting list", "%s",
                   why.data ? why.data : "unknown setting");
     return NULL;
@@ -359,9 +363,9 @@ static void admin_setting_set(struct rpc_call *call, const Admin__SetSettingRequ
         return;
     call->user = UNCONST(key);
     Store__SettingSet body = STORE__SETTING_SET__INIT;
-    body.name = UNCONST(key->name);
+    body.name = UNCONST(setting_history_stored_name(key->name));
     body.value = setting_spelling(call, key, request->value);
-    services_propose_expect(call, STORE__PRECONDITION__KIND__SETTING, key->name,
+    services_propose_expect(call, STORE__PRECONDITION__KIND__SETTING, body.name,
                             request->version);
     services_propose(call, STORE_COMMAND(SETTING_SET, setting_set, &body), setting_set);
 }

@@ -10,6 +10,7 @@
 #include "base/util/decimal.h"
 #include "base/util/hashmap.h"
 #include "base/util/utf8.h"
+#include "proto/config/setting_history.h"
 #include "proto/rpc/object/object_rules.h"
 #include "proto/rpc/rpc_json_input.h"
 
@@ -172,6 +173,23 @@ static bool config_file_field(struct config_file_reader *r, char *key, yaml_node
     return texts != NULL;
 }
 
+/* A file of an earlier release still applies. key: whose value the word is; "" for a section.
+ */
+static const char *config_file_present_word(const char *key, const char *word)
+{
+    static const struct {
+        const char *key, *former, *present;
+    } words[] = {
+        {"", "enduser", "user"},
+        {"mode", "none", "manual"},
+        {"fallback_seconds", "never", "manual"},
+    };
+    for (size_t i = 0; i < COUNT_OF(words); i++)
+        if (strcmp(key, words[i].key) == 0 && strcmp(word, words[i].former) == 0)
+            return words[i].present;
+    return word;
+}
+
 static bool config_file_group_key(struct config_file_reader *r, char *key, yaml_node_t *value,
                                   void *arg)
 {
@@ -189,7 +207,7 @@ static bool config_file_group_key(struct config_file_reader *r, char *key, yaml_
     }
     if (strcmp(key, "mode") == 0) {
         for (unsigned i = 1; i < 4; i++)
-            if (strcmp(strcmp(text, "none") == 0 ? "manual" : text, config_file_modes[i]) == 0)
+            if (strcmp(config_file_present_word(key, text), config_file_modes[i]) == 0)
                 group->mode = (Admin__GroupMode)i;
         return group->mode ||
                config_file_refuse(r, value, "mode must be balanced, active-standby or manual");
@@ -204,7 +222,7 @@ static bool config_file_group_key(struct config_file_reader *r, char *key, yaml_
         return config_file_refuse(r, value, "a group has no key %s", key);
     const bool is_number = decimal_u32(span_text(text), &seconds) == 0 && seconds > 0;
     group->fallback_seconds = is_number ? (int64_t)seconds : -1;
-    return is_number || strcmp(text, "manual") == 0 || strcmp(text, "never") == 0 ||
+    return is_number || strcmp(config_file_present_word(key, text), "manual") == 0 ||
            config_file_refuse(r, value, "fallback_seconds must be a positive number or manual");
 }
 
@@ -278,7 +296,7 @@ static bool config_file_setting(struct config_file_reader *r, char *key, yaml_no
     struct config_file_item *item = config_file_add(r, settings.section, value);
     if (!item)
         return false;
-    item->name = arena_text(r->arena, strbuf_span(&name));
+    item->name = arena_text(r->arena, setting_history_present_name(strbuf_span(&name)));
     if (hashmap_set(settings.names, span_text(item->name), item))
         return config_file_refuse(r, value, "%s is given twice", item->name);
     if (value->type == YAML_MAPPING_NODE)
@@ -363,7 +381,7 @@ static bool config_file_top_key(struct config_file_reader *r, char *key, yaml_no
     const struct object_kind *kind = NULL;
     if (strcmp(key, "cluster") == 0)
         return config_file_each_pair(r, value, key, config_file_connection_key, arg);
-    const char *noun = strcmp(key, "user") == 0 ? "enduser" : key;
+    const char *noun = config_file_present_word("", key);
     for (size_t n = 0; object_kind_at(n); n++)
         if (object_kind_at(n)->noun && strcmp(object_kind_at(n)->noun, noun) == 0)
             kind = object_kind_at(n);
@@ -373,7 +391,7 @@ static bool config_file_top_key(struct config_file_reader *r, char *key, yaml_no
     while (*last)
         last = &(*last)->next;
     *last = arena_zeroed(r->arena, sizeof(**last));
-    **last = (struct config_file_section){.name = key, .kind = kind};
+    **last = (struct config_file_section){.name = noun, .kind = kind};
     return config_file_section(r, *last, value);
 }
 

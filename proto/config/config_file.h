@@ -29,7 +29,6 @@ struct config_file_item {
     struct config_file_item *next;
     size_t line;
     char *name;
-    const char *former_name;        /* of a setting that is read from a cluster; else NULL */
     char *value;                    /* of a setting; NULL with a reference */
     Admin__GroupRequest *group;     /* of a group */
     const struct object_kind *kind; /* of an object, like the next three */

@@ -78,6 +78,16 @@ static const struct setting_history history_rows[] = {
                     "a component would lose messages when its connection breaks"),
 };
 
+static const struct {
+    const char *stored, *present;
+} history_names[] = {
+    {"calls.credential_life", "calls.turn_credential_lifetime"},
+    {"rooms.made_max", "rooms.created_per_user_max"},
+    {"xmpp.reach", "xmpp.recipients_per_second"},
+    {"xmpp.silence", "xmpp.ping_after_idle"},
+    {"xmpp.work", "xmpp.cpu_ms_per_second"},
+};
+
 const struct setting_history *setting_history_at(size_t n)
 {
     return n < COUNT_OF(history_rows) ? &history_rows[n] : NULL;
@@ -117,4 +127,20 @@ bool setting_history_is_of(const struct setting_history *row, const char *family
 
     return row->finding && strncmp(row->finding, family, size) == 0 &&
            row->finding[size] == '.';
+}
+
+const char *setting_history_stored_name(const char *name)
+{
+    for (size_t i = 0; i < COUNT_OF(history_names); i++)
+        if (strcmp(name, history_names[i].present) == 0)
+            return history_names[i].stored;
+    return name;
+}
+
+struct span setting_history_present_name(struct span stored)
+{
+    for (size_t i = 0; i < COUNT_OF(history_names); i++)
+        if (span_is(stored, history_names[i].stored))
+            return span_text(history_names[i].present);
+    return stored;
 }

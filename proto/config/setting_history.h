@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The cluster settings whose default differs from that of 0.6.0, and those that are retired.
+/* The cluster settings whose default differs from that of 0.6.0, and those that are retired
+ * or renamed.
  *
  * One log entry switches a cluster from the former defaults to the present ones
  * (apply_defaults.h). That entry, `setting set`, `config apply` and `check` all follow this
  * table. Old logs are replayed by it, so a released row never changes. */
 #pragma once
 
-#include <stddef.h>
+#include "base/util/span.h"
 
 enum setting_history_change {
     SETTING_HISTORY_CHANGED, /* an upgraded cluster gets the present default */
@@ -45,3 +46,9 @@ bool setting_history_is_weaker(const struct setting_history *row, const char *va
 
 /* Whether the row's finding is of this family of checks. */
 bool setting_history_is_of(const struct setting_history *row, const char *family);
+
+/* A renamed setting keeps its first name as its key in the store, which 0.6.0 nodes read, and
+ * in the configuration files that earlier releases exported. Each converts one of the two names
+ * to the other, and returns any other name unchanged. */
+const char *setting_history_stored_name(const char *name);
+struct span setting_history_present_name(struct span stored);

@@ -401,7 +401,7 @@ static const struct cli_flag room_enable_archives_flags[] = {
 
 /* ---- room remove ------------------------------------------------------------------------ */
 
-static int cli_room_destroy(struct cli_command *command)
+static int cli_room_remove(struct cli_command *command)
 {
     const char *name = command->args[0];
     const int refused = cli_command_confirm(command, "remove room", name);
@@ -440,9 +440,7 @@ static const struct cli_verb room_verbs[] = {
      "Turn on the archive of every persistent room.", CLI_OPTION_YES, 0, 0,
      .run = cli_room_enable_archives, .flags = room_enable_archives_flags},
     {"room", "remove", "ROOM [--yes]", "Remove a room and its archive.", CLI_OPTION_YES, 1, 1,
-     .run = cli_room_destroy},
-    {"room", "destroy", "ROOM [--yes]", "The same as room remove.",
-     CLI_OPTION_YES | CLI_OPTION_HIDDEN, 1, 1, .run = cli_room_destroy},
+     .run = cli_room_remove},
 };
 
 const struct cli_verb_table cli_room_verbs = CLI_VERBS(room_verbs);

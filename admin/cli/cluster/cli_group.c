@@ -28,7 +28,7 @@ static const struct settings_table group_table = {.keys = group_keys, .key_count
 static int group_read_mode(const char *text, Admin__GroupMode *ret_mode)
 {
     for (int i = 1; text && i < 4; i++)
-        if (strcmp(strcmp(text, "none") == 0 ? "manual" : text, group_modes[i]) == 0)
+        if (strcmp(text, group_modes[i]) == 0)
             *ret_mode = (Admin__GroupMode)i;
     if (!text || *ret_mode != 0)
         return 0;
@@ -55,7 +55,7 @@ static int group_read_fallback(const char *text, int64_t *ret_seconds)
     CLEANUP(strbuf_done) struct strbuf why = {0};
     if (!text)
         return 0;
-    if (strcmp(text, "manual") == 0 || strcmp(text, "never") == 0) {
+    if (strcmp(text, "manual") == 0) {
         *ret_seconds = -1;
         return 0;
     }

@@ -95,8 +95,7 @@ static int cli_apply_add_removals(struct cli_apply *a,
     for (struct config_file_item *item = now.items; item; item = item->next)
         if (!cli_apply_is_kept_default(item) &&
             !hashmap_find(&wanted,
-                          span_text(object_rules_fold(span_text(item->name), c->arena))) &&
-            !(item->former_name && hashmap_find(&wanted, span_text(item->former_name))))
+                          span_text(object_rules_fold(span_text(item->name), c->arena))))
             cli_apply_add(a, item, true);
     return exit_code;
 }

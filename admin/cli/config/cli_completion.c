@@ -81,8 +81,7 @@ static bool cli_completion_is_first(const struct cli_verb_table *t, size_t i)
 static void cli_completion_words(const struct cli_verb_table *t, const char *noun)
 {
     for (size_t i = 0; i < t->count; i++)
-        if (!(t->verbs[i].options & CLI_OPTION_HIDDEN) &&
-            (noun ? strcmp(t->verbs[i].noun, noun) == 0 : cli_completion_is_first(t, i)))
+        if (noun ? strcmp(t->verbs[i].noun, noun) == 0 : cli_completion_is_first(t, i))
             (void)printf(" %s", noun ? t->verbs[i].word : t->verbs[i].noun);
 }
 

@@ -10,6 +10,7 @@
 #include "presenced/admin/v1/admin.rpc.h"
 #include "presenced/admin/v1/object.pb-c.h"
 #include "proto/config/config_writer.h"
+#include "proto/rpc/object/kinds_directory.h"
 #include "proto/rpc/object/object_value.h"
 #include "proto/rpc/rpc_message.h"
 
@@ -41,7 +42,7 @@ int cli_config_fail(const char *context, const struct cli_reply *reply)
 
 bool cli_config_is_exported(const struct object_kind *kind)
 {
-    return kind->noun && strcmp(kind->noun, "enduser") != 0;
+    return kind->noun && kind != &kinds_directory_user;
 }
 
 bool cli_config_is_masked(const Admin__Setting *setting)
@@ -103,8 +104,6 @@ int cli_config_read_settings(struct cli_command *command, struct arena *arena,
         struct config_file_item *item =
             setting->is_set ? cli_config_append(&last, cli_config_setting_name(setting), arena)
                             : NULL;
-        if (item)
-            item->former_name = setting->name;
         if (item && cli_config_is_masked(setting))
             cli_config_add_secret(item, NULL, arena);
         else if (item)

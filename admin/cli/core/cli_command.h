@@ -71,7 +71,6 @@ enum {
     CLI_OPTION_PASSPHRASE = 2048,        /* --passphrase-file */
     CLI_OPTION_OFFLINE = 4096,           /* not an option: the verb needs no node */
     CLI_OPTION_OFFLINE_WITH_ARGS = 8192, /* the same, when it has arguments */
-    CLI_OPTION_HIDDEN = 16384, /* not an option: an old spelling, which the help omits */
 };
 
 struct cli_verb {

@@ -40,16 +40,10 @@ void cli_help_print_topics(void)
 
 void cli_help_print_verbs(const struct cli_verb_table *table, const char *noun, FILE *file)
 {
-    bool is_old_noun = noun != NULL; /* all its verbs are hidden */
-
-    for (const struct cli_verb *v = table->verbs; noun && v < table->verbs + table->count; v++)
-        if (strcmp(v->noun, noun) == 0 && !(v->options & CLI_OPTION_HIDDEN))
-            is_old_noun = false;
     (void)fprintf(file, "usage: presencectl %s%s [OPTIONS]\n\nCommands:\n", noun ? noun : "",
                   noun ? " VERB" : "COMMAND");
     for (const struct cli_verb *v = table->verbs; v < table->verbs + table->count; v++) {
-        if (((v->options & CLI_OPTION_HIDDEN) && !is_old_noun) ||
-            (noun && strcmp(v->noun, noun) != 0))
+        if (noun && strcmp(v->noun, noun) != 0)
             continue;
         const int width =
             fprintf(file, "  %s%s%s %s", v->noun, v->word[0] ? " " : "", v->word, v->usage);

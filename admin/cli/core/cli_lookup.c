@@ -62,7 +62,10 @@ static void lookup_report(const struct cli_verb_table *table, const char *noun,
     for (const struct cli_verb *v = table->verbs; v < table->verbs + table->count; v++)
         if (!noun || strcmp(v->noun, noun) == 0)
             candidates[count++] = noun ? v->word : v->noun;
-    const char *meant = settings_nearest(span_text(word), candidates);
+    char text[128];
+    (void)snprintf(text, sizeof(text), "?%s", word);
+    const char *known = cli_words_synonym(text, 0);
+    const char *meant = settings_nearest(span_text(known ? known : word), candidates);
     if (meant)
         strbuf_printf(&hint, "did you mean \"%s\"? ", meant);
     if (noun)

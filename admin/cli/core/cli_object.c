@@ -329,8 +329,7 @@ size_t cli_object_verbs(const struct object_kind *kind, struct arena *arena,
     const struct cli_verb verbs[CLI_OBJECT_VERBS_MAX] = {
         {kind->noun, "add", "NAME [OPTION...]", "Add", 0, 1, 1, cli_object_add,
          .flags = cli_object_options(kind, true, arena)},
-        {kind->noun, "list", "", "List", 0, 0, kind == &kinds_directory_user,
-         .run = cli_object_list},
+        {kind->noun, "list", "", "List", 0, 0, 0, .run = cli_object_list},
         {kind->noun, "remove", "NAME [--yes]", "Remove", CLI_OPTION_YES, 1, 1,
          .run = verb_remove},
         {kind->noun, "show", is_single ? "" : "NAME", "Show", 0, names, names,
@@ -347,8 +346,6 @@ size_t cli_object_verbs(const struct object_kind *kind, struct arena *arena,
          i++) {
         ret_verbs[count] = verbs[i];
         ret_verbs[count].help = verb_help(kind, verbs[i].help, arena);
-        if (kind == &kinds_directory_user) /* the noun `user` has these verbs */
-            ret_verbs[count].options |= CLI_OPTION_HIDDEN;
         ret_verbs[count++].data = kind;
     }
     return count;

@@ -5,7 +5,8 @@
 #include <stddef.h>
 
 /* The nth meaning of a text; NULL after the last. The text is a first word, "NOUN VERB",
- * "* VERB" for any noun, or "=SETTING". */
+ * "* VERB" for any noun, "=SETTING", or "?WORD" for a noun or verb whose meaning is only
+ * suggested. */
 const char *cli_words_synonym(const char *text, size_t n);
 
 struct cli_words_noun {

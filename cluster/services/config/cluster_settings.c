@@ -48,8 +48,8 @@ static const struct settings_key keys[] = {
         "Sustained bytes per second from one client; above it, reading is throttled."),
     SETTINGS_SIZE(struct cluster_settings, burst, "xmpp.burst", "1MiB", "64KiB", "1GiB",
                   "Burst in bytes that a client may send before xmpp.rate applies."),
-    SETTINGS_DURATION(struct cluster_settings, ping_after_idle_ms, "xmpp.silence", "10m", "10s",
-                      "1d", "Idle time after which the server pings a client."),
+    SETTINGS_DURATION(struct cluster_settings, ping_after_idle_ms, "xmpp.ping_after_idle",
+                      "10m", "10s", "1d", "Idle time after which the server pings a client."),
     SETTINGS_DURATION(struct cluster_settings, answer_within_ms, "xmpp.answer_within", "1m",
                       "10s", "10m",
                       "How long a client may take to acknowledge a stanza before its "
@@ -69,11 +69,12 @@ static const struct settings_key keys[] = {
     SETTINGS_DURATION(
         struct cluster_settings, bosh_wait_ms, "xmpp.bosh_wait", "1m", "5s", "10m",
         "How long an idle BOSH request is held; keep it below the timeout of any proxy."),
-    SETTINGS_U32(struct cluster_settings, recipients_per_second, "xmpp.reach", "5000", "100",
-                 "10000000",
+    SETTINGS_U32(struct cluster_settings, recipients_per_second, "xmpp.recipients_per_second",
+                 "5000", "100", "10000000",
                  "Sustained recipients per second of one client's room messages and presence; "
                  "above it, reading is throttled."),
-    SETTINGS_U32(struct cluster_settings, cpu_ms_per_second, "xmpp.work", "250", "10", "1000",
+    SETTINGS_U32(struct cluster_settings, cpu_ms_per_second, "xmpp.cpu_ms_per_second", "250",
+                 "10", "1000",
                  "Sustained CPU milliseconds per second for one client's searches and similar "
                  "requests; above it, reading is throttled."),
     SETTINGS_U32(struct cluster_settings, resources_max, "xmpp.resources_max", "20", "1",
@@ -135,8 +136,9 @@ static const struct settings_key keys[] = {
                     "Who may create rooms; administrators use `room add`."),
     SETTINGS_U32(struct cluster_settings, rooms_count_max, "rooms.count_max", "10000", "1",
                  "1000000", "Maximum rooms in the cluster; administrators may exceed it."),
-    SETTINGS_U32(struct cluster_settings, rooms_created_per_user_max, "rooms.made_max", "100",
-                 "1", "1000000", "Maximum existing rooms created by one user."),
+    SETTINGS_U32(struct cluster_settings, rooms_created_per_user_max,
+                 "rooms.created_per_user_max", "100", "1", "1000000",
+                 "Maximum existing rooms created by one user."),
     SETTINGS_U32(struct cluster_settings, rooms_occupants_max, "rooms.occupants_max", "1000",
                  "2", "100000", "Maximum people per room; owners can set a lower limit."),
     SETTINGS_U32(struct cluster_settings, rooms_per_user_max, "rooms.per_user_max", "200", "1",
@@ -316,7 +318,7 @@ static const struct settings_key keys[] = {
                     "Secret shared with the TURN servers (coturn: static-auth-secret); client "
                     "credentials are derived from it."),
     SETTINGS_DURATION(struct cluster_settings, turn_credential_lifetime_ms,
-                      "calls.credential_life", "12h", "5m", "7d",
+                      "calls.turn_credential_lifetime", "12h", "5m", "7d",
                       "How long TURN credentials are valid."),
     SETTINGS_TEXT(
         struct cluster_settings, cluster_id, "cluster.id", "StandAloneCluster",
@@ -504,32 +506,6 @@ const struct settings_table cluster_settings_table = {
     .key_count = COUNT_OF(keys),
 };
 
-static const struct {
-    const char *stored, *current;
-} renamed[] = {
-    {"calls.credential_life", "calls.turn_credential_lifetime"},
-    {"rooms.made_max", "rooms.created_per_user_max"},
-    {"xmpp.reach", "xmpp.recipients_per_second"},
-    {"xmpp.silence", "xmpp.ping_after_idle"},
-    {"xmpp.work", "xmpp.cpu_ms_per_second"},
-};
-
-const char *cluster_settings_stored_name(const char *name)
-{
-    for (size_t i = 0; i < COUNT_OF(renamed); i++)
-        if (strcmp(name, renamed[i].current) == 0)
-            return renamed[i].stored;
-    return name;
-}
-
-const char *cluster_settings_current_name(const char *name)
-{
-    for (size_t i = 0; i < COUNT_OF(renamed); i++)
-        if (strcmp(name, renamed[i].stored) == 0)
-            return renamed[i].current;
-    return name;
-}
-
 void cluster_settings_reset(struct cluster_settings *s)
 {
     *s = (struct cluster_settings){0};
@@ -604,7 +580,7 @@ static int cluster_settings_read(struct cluster_settings *s, const struct stated
         cluster_settings_take(s, span_text(setting_history_at(n)->name),
                               setting_history_at(n)->former);
     READ_EACH (read_settings, it, view, &rc)
-        cluster_settings_take(s, it.name, it.row->value);
+        cluster_settings_take(s, setting_history_present_name(it.name), it.row->value);
     return rc;
 }
 

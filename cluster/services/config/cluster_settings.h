@@ -237,11 +237,6 @@ struct cluster_settings {
 
 extern const struct settings_table cluster_settings_table;
 
-/* A renamed setting keeps its first name in the table and in the store, which older nodes read.
- * Each converts one of its two names to the other, and returns any other name unchanged. */
-const char *cluster_settings_stored_name(const char *name);
-const char *cluster_settings_current_name(const char *name);
-
 /* Sets all defaults. */
 void cluster_settings_reset(struct cluster_settings *s);
 

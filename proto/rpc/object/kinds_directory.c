@@ -98,7 +98,7 @@ static const struct object_field user_fields[] = {
 
 const struct object_kind kinds_directory_user = {
     .id = KINDS_DIRECTORY_USER,
-    .noun = "enduser",
+    .noun = "user",
     .title = "user",
     OBJECT_MESSAGES(kinds_directory_user, EndUser, end_user),
     .read_role = RPC_ROLE_VIEWER,

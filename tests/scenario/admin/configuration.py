@@ -16,7 +16,8 @@ import yaml
 from admin.empty_site import CORP, EmptySite
 from cases import case, expect, wait_for
 from login import tokens
-from server import DOMAIN, PASSWORD, Server
+from release.released import RELEASE_0_6_0, released_build
+from server import DOMAIN, PASSWORD, Cluster, Server
 from terminal import Terminal
 from users.slapd import MANAGER_DN, MANAGER_PASSWORD, PEOPLE
 from wire import can_sign_in
@@ -305,30 +306,80 @@ def settings_are_written_as_yaml_allows():
     config(server(), "apply", "settings:", "--prune", "--yes")
 
 
+RENAMED = (
+    ("xmpp.reach", "xmpp.recipients_per_second", "4000"),
+    ("xmpp.work", "xmpp.cpu_ms_per_second", "300"),
+    ("xmpp.silence", "xmpp.ping_after_idle", "9m"),
+    ("rooms.made_max", "rooms.created_per_user_max", "7"),
+    ("calls.credential_life", "calls.turn_credential_lifetime", "1h"),
+)
+
+
 @case
-def former_names_keep_working():
+def a_retired_name_is_refused_with_the_present_one():
     node = server()
-    for old, new, value in (
-        ("xmpp.reach", "xmpp.recipients_per_second", "4000"),
-        ("xmpp.work", "xmpp.cpu_ms_per_second", "300"),
-        ("xmpp.silence", "xmpp.ping_after_idle", "9m"),
-        ("rooms.made_max", "rooms.created_per_user_max", "7"),
-        ("calls.credential_life", "calls.turn_credential_lifetime", "1h"),
+    for arguments, code, hint in (
+        *((("setting", "set", old, value), 1, f"did you mean {new}?")
+          for old, new, value in RENAMED),
+        (("enduser", "list"), 2, 'did you mean "user"?'),
+        (("room", "destroy", "tea", "--yes"), 2, 'did you mean "remove"?'),
+        (("group", "add", "words", "n1", "--mode", "none"), 2, "manual"),
+        (("group", "add", "words", "n1", "--fallback", "never"), 2, "manual"),
     ):
-        node.ctl("setting", "set", new, value)
-        found = curl(node, f"settings/{old}")
-        expect((found["name"], found["currentName"], found["value"]) == (old, new, value), found)
-        node.ctl("setting", "set", old, "--default")
-        expect(not curl(node, f"settings/{new}")["isSet"], new)
-    node.ctl("group", "add", "words", "n1")
-    for mode, fallback in (("manual", "manual"), ("none", "never")):
-        node.ctl("group", "set", "words", "--mode", "balanced", "--fallback", "5m")
-        node.ctl("group", "set", "words", "--mode", mode, "--fallback", fallback)
-        (group,) = curl(node, "groups")["groups"]
-        expect((group["mode"], group["fallbackSeconds"]) == ("BY_HAND", "-1"), group)
-        config(node, "diff", f"groups: [{{name: words, mode: {mode}, fallback_seconds: manual}}]")
-    node.ctl("group", "remove", "words", "--yes")
-    config(node, "diff", "user: [{name: nobody}]", code=4)
+        done = node.ctl(*arguments, may_fail=True)
+        expect(done.returncode == code and hint in done.stderr, arguments, done)
+
+
+@case
+def a_file_with_former_names_applies():
+    node = server()
+    present = {new: value for _, new, value in RENAMED}
+    text = yaml.safe_dump({
+        "settings": {old: value for old, _, value in RENAMED},
+        "groups": [{"name": "words", "nodes": ["n1"], "mode": "none", "fallback_seconds": "never"}],
+        "enduser": [{"name": "former", "title": "Chief"}],
+    })
+    config(node, "apply", text)
+    config(node, "diff", text, "--prune")
+    for name, value in present.items():
+        found = curl(node, f"settings/{name}")
+        expect((found["name"], found["value"], found["isSet"]) == (name, value, True), found)
+    exported = yaml.safe_load(node.ctl("config", "export").stdout)
+    expect({name: str(value) for name, value in exported["settings"].items()} == present, exported)
+    (group,) = exported["groups"]
+    expect((group["mode"], group["fallback_seconds"]) == ("manual", "manual"), group)
+    config(node, "diff", "user: [{name: former, title: Chief}]")
+    twice = "settings: {xmpp.work: 300, xmpp.cpu_ms_per_second: 400}"
+    expect("xmpp.cpu_ms_per_second is given twice" in config(node, "apply", twice, code=2))
+    node.ctl("user", "remove", "former", "--yes")
+    config(node, "apply", "{settings: {}, groups: []}", "--prune", "--yes")
+
+
+@case
+def renamed_settings_are_shared_with_release_0_6_0():
+    def values(node):
+        return [node.ctl("setting", "get", new, "--consistent").stdout.strip()
+                for _, new, _ in RENAMED]
+
+    with contextlib.closing(Cluster(0)) as cluster:
+        old, new = cluster.fresh(), cluster.fresh()
+        build = new.build
+        old.build = new.build = released_build(RELEASE_0_6_0)
+        new.join(old.start())
+        standard, changed = values(old), [value for _, _, value in RENAMED]
+        for name, _, value in RENAMED:
+            old.ctl("setting", "set", name, value)
+        new.stop()
+        new.build = build
+        new.start()
+        expect(values(new) == changed, "stored values were lost")
+        for writer, reader in ((new, old), (old, new)):
+            for _, name, _ in RENAMED:
+                writer.insist("setting", "set", name, "--default")
+            expect(values(reader) == standard, reader.name)
+            for _, name, value in RENAMED:
+                writer.insist("setting", "set", name, value)
+            expect(values(reader) == changed, reader.name)
 
 
 @case
@@ -349,7 +400,7 @@ def a_mask_does_not_replace_its_secret():
 def an_end_user_gets_a_password_by_reference():
     server().environment["USER_SECRET"] = PASSWORD.format("zoe")
     text = (
-        "enduser: [{name: zoe, home_cluster: true, im_enabled: true, password: {env: USER_SECRET}}]"
+        "user: [{name: zoe, home_cluster: true, im_enabled: true, password: {env: USER_SECRET}}]"
     )
     config(server(), "apply", text)
     expect(can_sign_in(server(), "zoe", PASSWORD.format("zoe")), "the password does not work")

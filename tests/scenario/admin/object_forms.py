@@ -573,7 +573,7 @@ def settable_fields():
         (noun, re.sub("[A-Z]", lambda m: "_" + m[0].lower(), name))
         for noun, schema in schemas().items()
         for name, field in schema["properties"].items()
-        if noun != "enduser"
+        if noun != "user"
         and name != "name"
         and "x-order" in field
         and not {"readOnly", "writeOnly", "x-create-only"} & set(field)

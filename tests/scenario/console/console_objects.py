@@ -162,7 +162,7 @@ def every_kind_is_added_edited_and_removed():
     schemas = admin_call(site().central, "/openapi.json").json()["components"]["schemas"]
     kinds = {one["x-kind"]["noun"]: one["x-kind"] for one in schemas.values() if "x-kind" in one}
     site().central.add_users("paged")  # for the webhook
-    del kinds["enduser"]  # console_people has the user's page
+    del kinds["user"]  # console_people has the user's page
     for cluster, node in (("central", site().central), ("telephony", site().telephony)):
         forms = samples(node)
         with browser().open(node) as page:

@@ -246,7 +246,6 @@ def every_name_means_the_same_person():
     wait_for("the audit record", lambda: address in run("audit", "--method", "SetRole").stdout)
     says(run("user", "remove", "ylim", "--yes"), OK, f"user {address} removed")
     says(run("domain", "remove", "names.test", "--yes"), OK)
-    expect("enduser" not in run("--help-all").stdout)
 
 
 @case

@@ -83,7 +83,7 @@ async function readRows(file: File): Promise<Row[]> {
 
 /** The field of each column; "" for one that is ignored. */
 function fieldsOf(header: string[], isContacts: boolean, isRemoval: boolean): string[] {
-  const writable = Object.entries(kindOf("enduser").fields).filter(
+  const writable = Object.entries(kindOf("user").fields).filter(
     ([, schema]) => !schema.readOnly,
   );
   const userColumns = isRemoval

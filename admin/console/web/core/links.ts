@@ -17,7 +17,6 @@ const NOUN_PAGES = new Map(
     cluster: "overview",
     compliance: "messages",
     dns: "deployment",
-    enduser: "users",
     federation: "federation",
     group: "nodes",
     idp: "sso",

@@ -137,7 +137,7 @@ function ExportUsers() {
 
 export function InsertUsers() {
   const featureGroupTemplate = {
-    ...writableFields(kindOf("enduser"), true).featureGroupTemplate,
+    ...writableFields(kindOf("user"), true).featureGroupTemplate,
     "x-section": undefined,
   };
   return (

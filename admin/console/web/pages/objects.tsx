@@ -159,7 +159,7 @@ export function Collection({
   );
   const tools = (
     <>
-      {["line", "enduser"].includes(kind.noun) && (
+      {kind.noun === "line" && (
         <Search name={t("Name begins with")} search={setPrefix} />
       )}
       <CreateObject kind={kind} values={defaults} look="primary" />

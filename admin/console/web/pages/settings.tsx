@@ -32,10 +32,10 @@ function groups(): [title: string, prefixes: string][] {
   ];
 }
 
-function groupOf({ currentName }: Setting): string {
+function groupOf({ name }: Setting): string {
   const all = groups();
   return (all.find(([, prefixes]) =>
-    prefixes.split(" ").includes(currentName.replace(/\..*/, "")),
+    prefixes.split(" ").includes(name.replace(/\..*/, "")),
   ) ?? all.at(-1)!)[0];
 }
 
@@ -53,7 +53,7 @@ async function previewSetting(setting: string, value: string): Promise<string> {
 }
 
 export function EditSetting({
-  setting: { name, currentName, value, range, help, isSecret },
+  setting: { name, value, range, help, isSecret },
   button = t("Edit"),
 }: {
   setting: Setting;
@@ -64,7 +64,7 @@ export function EditSetting({
   const common = {
     id: "SettingService_Set",
     name: button,
-    subject: currentName,
+    subject: name,
     text: help,
   } as const;
   if (units && !Number.isNaN(amount)) {
@@ -104,13 +104,13 @@ export function EditSetting({
 }
 
 function settingActions(setting: Setting) {
-  const { name, currentName, standard, range, isSet } = setting;
+  const { name, standard, range, isSet } = setting;
   return (
     <>
       <Action
         id="SettingService_Set"
         name={t("Reset")}
-        subject={currentName}
+        subject={name}
         isHidden={!isSet}
         values={{ name, value: "" }}
         preview={() => previewSetting(name, "")}
@@ -143,8 +143,8 @@ function Group({ title, settings }: { title: string; settings: Setting[] }) {
               t("Name"),
               (s) => (
                 <>
-                  <strong>{titleOf(s.currentName)}</strong>{" "}
-                  <code class="muted">{s.currentName}</code>
+                  <strong>{titleOf(s.name)}</strong>{" "}
+                  <code class="muted">{s.name}</code>
                   <small lang="en">{s.help}</small>
                 </>
               ),
@@ -164,9 +164,9 @@ export function Settings({ argument }: { argument: string }) {
   const [isSetOnly, setSetOnly] = useState(false);
   const query = useQuery("SettingService_List", {}, ["Setting"]);
   const titles = groups().map(([title]) => title);
-  const matches = ({ name, currentName, help, isSet }: Setting) =>
+  const matches = ({ name, help, isSet }: Setting) =>
     (isSet || !isSetOnly) &&
-    `${name} ${currentName} ${titleOf(currentName)} ${help}`
+    `${name} ${titleOf(name)} ${help}`
       .toLowerCase()
       .includes(text.toLowerCase());
   return (

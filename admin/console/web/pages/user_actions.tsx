@@ -110,7 +110,7 @@ export function ProfileActions({
   return (
     <>
       <EditObject
-        kind={kindOf("enduser")}
+        kind={kindOf("user")}
         object={entry}
         without={[
           "address",

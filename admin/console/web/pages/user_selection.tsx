@@ -17,7 +17,7 @@ const TELEPHONY_FIELDS = ["publishPhonePresence"];
 type Changes = Record<string, string | undefined>;
 
 function UpdateUsers({ selection, isCentral }: { selection: Selection; isCentral: boolean }) {
-  const { fields } = kindOf("enduser");
+  const { fields } = kindOf("user");
   const count = formatCount(selection.keys.size);
   const isFlag = (field: string) => fields[field]?.type === "boolean";
   const ask = Object.fromEntries(

@@ -43,7 +43,7 @@ export function LoginState({ state }: { state: string }) {
 }
 
 function AddUser() {
-  const fields = writableFields(kindOf("enduser"), true);
+  const fields = writableFields(kindOf("user"), true);
   const asked: (keyof EndUser)[] = [
     "name",
     "password",
