@@ -10,6 +10,7 @@
 #include "admin/access/factor_api.h"
 #include "admin/access/factor_check.h"
 #include "admin/bulk/bulk_module.h"
+#include "admin/bulk/bulk_read.h"
 #include "admin/compliance/admin_file.h"
 #include "admin/compliance/admin_retention.h"
 #include "admin/compliance/admin_wall.h"
@@ -140,6 +141,7 @@ static const struct services_module *const modules[] = {
     &search_module,
     &job_module,
     &bulk_module,
+    &bulk_read_module,
     &ldap_sync_module,
     &scim_service_module,
     &oauth_module,

@@ -94,6 +94,7 @@ static const struct summary_row summary_rows[] = {
      " an import of[ {#rows}] lines[ from {subject}]"},
     {"BulkService/InsertUsers", NULL, "start", "started",
      " an import of[ {#rows}] users[ from {subject}]"},
+    {"BulkService/ReadFile", NULL, "read", "read", " a bulk file"},
     {"BulkService/RebalanceUsers", NULL, "start", "started",
      " a rebalancing of users[ in the group {group}]"},
     {"BulkService/RenameUsers", NULL, "start", "started",

@@ -31,19 +31,6 @@ static bool table_file_read(const char *path, struct strbuf *out)
     return !fault;
 }
 
-char **cli_table_file_ignored(const struct table_reader *reader, struct arena *arena,
-                              size_t *ret_count)
-{
-    char **names = arena_zeroed(arena, CSV_FIELDS_MAX * sizeof(char *));
-    *ret_count = 0;
-    for (struct span rest = strbuf_span(&reader->ignored); rest.size > 0;) {
-        const size_t end = span_index(rest, '\n');
-        names[(*ret_count)++] = arena_text(arena, span_first(rest, end));
-        rest = span_from(rest, end + 1);
-    }
-    return names;
-}
-
 int cli_table_file_refuse(const struct cli_command *command, const char *reason)
 {
     if (command->format == CLI_JSON || command->format == CLI_YAML)
@@ -60,7 +47,7 @@ void cli_table_file_warn(const struct cli_command *command, const struct table_r
     CLEANUP(strbuf_done) struct strbuf list = {0};
     CLEANUP(arena_done) struct arena arena = {0};
     size_t count = 0;
-    char **ignored = cli_table_file_ignored(reader, &arena, &count);
+    char **ignored = bulk_file_ignored(reader, &arena, &count);
     for (size_t i = 0; i < count; i++)
         strbuf_printf(&list, "%s%s", i ? ", " : "", ignored[i]);
     if (count > 0)
@@ -84,16 +71,9 @@ int cli_table_file_open(const struct cli_command *command, const struct table_la
 struct span cli_table_file_user(const struct cli_command *command, size_t line,
                                 struct span cell)
 {
-    static const char *const escapes[] = {"20", "22", "26", "27", "2f",
-                                          "3a", "3c", "3e", "40", "5c"};
-    const size_t backslash = span_index(cell, '\\');
-    const struct span name = span_from(cell, backslash + 1);
-    if (backslash == 0 || name.size == 0)
-        return cell;
-    for (size_t i = 0; i < COUNT_OF(escapes); i++)
-        if (span_has_prefix(name, span_text(escapes[i]))) /* XEP-0106 */
-            return cell;
-    cli_output_error(NULL, "%s:%zu: warning: %.*s is read as %.*s, without its Windows domain",
-                     command->args[0], line, SPAN_ARG(cell), SPAN_ARG(name));
+    CLEANUP(strbuf_done) struct strbuf warning = {0};
+    const struct span name = bulk_file_user(cell, &warning);
+    if (warning.size > 0)
+        cli_output_error(NULL, "%s:%zu: warning: %s", command->args[0], line, warning.data);
     return name;
 }

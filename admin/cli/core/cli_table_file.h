@@ -3,15 +3,10 @@
 #pragma once
 
 #include "admin/cli/core/cli_command.h"
-#include "base/table/table_reader.h"
+#include "proto/rpc/bulk_file.h"
 
 #define CLI_TABLE_FILE_ENCODING                                                                \
     {"encoding", "NAME", "The file's encoding, such as CP1252. Default: UTF-8.", NULL}
-
-/* Headers that name the user and the password, besides USER ID and PASSWORD. */
-#define CLI_TABLE_FILE_USER                                                                    \
-    "user|user name|sAMAccountName|uid|login|login name|account|jid|Benutzer|Benutzername"
-#define CLI_TABLE_FILE_PASSWORD "pass|pwd|passwd|user password|Passwort|Kennwort"
 
 /* Reads the command's first argument ("-": standard input), and prints warnings and the ignored
  * columns. Returns 0, or an exit code after printing the error. Call table_reader_done(). */
@@ -22,10 +17,6 @@ int cli_table_file_open(const struct cli_command *command, const struct table_la
  * exit code. */
 int cli_table_file_refuse(const struct cli_command *command, const char *reason);
 void cli_table_file_warn(const struct cli_command *command, const struct table_reader *reader);
-
-/* The ignored columns, in the arena. */
-char **cli_table_file_ignored(const struct table_reader *reader, struct arena *arena,
-                              size_t *ret_count);
 
 /* A user cell without a Windows domain ("CORP\user"); prints a warning if it had one. */
 struct span cli_table_file_user(const struct cli_command *command, size_t line,

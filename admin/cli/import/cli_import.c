@@ -82,8 +82,8 @@ static void import_add(struct import_state *s, const struct table_reader *table)
 static void import_table(struct cli_import_report *r, const char *file)
 {
     static const struct table_column columns[] = {
-        {"USER ID", CLI_TABLE_FILE_USER, .is_required = true},
-        {"PASSWORD", CLI_TABLE_FILE_PASSWORD, .is_required = true, .is_verbatim = true},
+        {"USER ID", BULK_FILE_USER, .is_required = true},
+        {"PASSWORD", BULK_FILE_PASSWORD, .is_required = true, .is_verbatim = true},
     };
     static const struct table_layout layout = {columns, 2, 2, false, false};
     CLEANUP(mem_release) struct import_state *s = mem_zeroed(1, sizeof(*s));

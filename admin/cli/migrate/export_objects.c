@@ -4,8 +4,8 @@
 #include <ctype.h>
 
 #include "admin/cli/config/cli_config.h"
-#include "admin/cli/core/cli_table_stream.h"
 #include "admin/cli/migrate/export_tables.h"
+#include "base/table/table_stream.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "proto/rpc/object/kinds_ldap.h"
@@ -191,11 +191,11 @@ static void objects_import_row(struct objects_item *item, enum export_files_tabl
 }
 
 static bool objects_open(struct migration *m, const struct export_files_entry *entry,
-                         const struct table_layout *layout, struct cli_table_stream *stream)
+                         const struct table_layout *layout, struct table_stream *stream)
 {
     if (fseek(entry->file, 0, SEEK_SET) == 0 &&
-        cli_table_stream_open(stream, entry->file, layout,
-                              cli_command_flag(m->command, "encoding")))
+        table_stream_open(stream, entry->file, layout,
+                          cli_command_flag(m->command, "encoding")))
         return true;
     migration_fail(m, (struct migration_place){entry->name, 0},
                    stream->reader.error.size ? stream->reader.error.data : "it cannot be read");
@@ -205,7 +205,7 @@ static bool objects_open(struct migration *m, const struct export_files_entry *e
 void export_objects_check(struct migration *m, const struct export_files_entry *entry)
 {
     CLEANUP(arena_done) struct arena arena = {0};
-    CLEANUP(cli_table_stream_done) struct cli_table_stream stream = {0};
+    CLEANUP(table_stream_done) struct table_stream stream = {0};
     const struct table_layout layout = export_tables_layout(entry->table, &arena);
     (void)objects_open(m, entry, &layout, &stream);
 }
@@ -213,14 +213,13 @@ void export_objects_check(struct migration *m, const struct export_files_entry *
 void export_objects_import(struct export_objects *o, const struct export_files_entry *entry)
 {
     CLEANUP(arena_done) struct arena arena = {0};
-    CLEANUP(cli_table_stream_done) struct cli_table_stream stream = {0};
+    CLEANUP(table_stream_done) struct table_stream stream = {0};
     const struct table_layout layout = export_tables_layout(entry->table, &arena);
     const struct table_reader *reader = &stream.reader;
     const char *title = export_tables_title(entry->table);
     if (!objects_open(o->m, entry, &layout, &stream))
         return;
-    for (int rc;
-         o->m->exit_code == CLI_EXIT_OK && (rc = cli_table_stream_next(&stream)) != 0;) {
+    for (int rc; o->m->exit_code == CLI_EXIT_OK && (rc = table_stream_next(&stream)) != 0;) {
         struct objects_item item = {.o = o,
                                     .kind = export_tables_kind(entry->table),
                                     .title = title,

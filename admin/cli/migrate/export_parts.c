@@ -73,14 +73,14 @@ static void parts_run_jobs(struct migration *m, struct cli_upload *u, const char
     const struct migration_place whole = {u->file_name, 0};
     CLEANUP(strbuf_done) struct strbuf running = {0}; /* the job's ID */
     do {
-        const bool has_next = !u->is_at_end && m->exit_code == CLI_EXIT_OK;
+        const bool has_next = !u->file.is_at_end && m->exit_code == CLI_EXIT_OK;
         const Admin__Job *next = has_next ? cli_upload_submit(u, job_rows) : NULL;
         const int exit_code = has_next ? m->command->exit_code : CLI_EXIT_OK;
         if (running.size > 0 && m->exit_code == CLI_EXIT_OK &&
             exit_code != CLI_EXIT_UNREACHABLE)
             parts_await(&import, running.data);
-        if (u->is_unreadable)
-            migration_fail(m, whole, u->stream.reader.error.data);
+        if (u->file.is_unreadable)
+            migration_fail(m, whole, u->file.stream.reader.error.data);
         else if (exit_code != CLI_EXIT_OK)
             m->exit_code = exit_code;
         strbuf_clear(&running);
@@ -89,14 +89,14 @@ static void parts_run_jobs(struct migration *m, struct cli_upload *u, const char
 }
 
 static bool parts_open(struct migration *m, struct cli_upload *u,
-                       const struct cli_upload_table *table, FILE *file)
+                       const struct bulk_file_table *table, FILE *file)
 {
-    const struct strbuf *error = &u->stream.reader.error;
+    const struct strbuf *error = &u->file.stream.reader.error;
     u->command = m->command;
-    u->is_migration = true;
+    u->is_migration = u->file.is_literal = true;
     u->as_of_us = m->as_of_us;
     if (fseek(file, 0, SEEK_SET) == 0 &&
-        cli_upload_open(u, table, file, cli_command_flag(m->command, "encoding")))
+        bulk_file_open(&u->file, table, file, cli_command_flag(m->command, "encoding")))
         return true;
     migration_fail(m, (struct migration_place){u->file_name, 0},
                    error->size ? error->data : "it cannot be read");
@@ -104,11 +104,11 @@ static bool parts_open(struct migration *m, struct cli_upload *u,
 }
 
 /* Reads the start of a file as a table, whatever its encoding, and tests it. */
-static bool parts_looks_like(const char *path, const struct cli_upload_table *table,
-                             bool (*test)(struct cli_upload *u))
+static bool parts_looks_like(const char *path, const struct bulk_file_table *table,
+                             bool (*test)(struct bulk_file *f))
 {
     CLEANUP(strbuf_wipe) struct strbuf start = {0};
-    CLEANUP(cli_upload_done) struct cli_upload u = {0};
+    CLEANUP(bulk_file_done) struct bulk_file f = {0};
     FILE *file = fopen(path, "re");
     if (!file)
         return false;
@@ -120,7 +120,7 @@ static bool parts_looks_like(const char *path, const struct cli_upload_table *ta
         return false;
     const bool is_wide = memchr(start.data, '\0', start.size) != NULL;
     const bool fits =
-        cli_upload_open(&u, table, sample, is_wide ? NULL : "ISO-8859-1") && test(&u);
+        bulk_file_open(&f, table, sample, is_wide ? NULL : "ISO-8859-1") && test(&f);
     (void)fclose(sample);
     return fits;
 }
@@ -128,22 +128,22 @@ static bool parts_looks_like(const char *path, const struct cli_upload_table *ta
 /* ---- Unified CM's export ---------------------------------------------------------------- */
 
 /* Other tables of an export have a USER ID column too. */
-static bool parts_has_users(struct cli_upload *u)
+static bool parts_has_users(struct bulk_file *f)
 {
-    return cli_upload_has_column(u, "last_name") || cli_upload_has_column(u, "im_enabled");
+    return bulk_file_has_column(f, "last_name") || bulk_file_has_column(f, "im_enabled");
 }
 
 bool export_parts_is_export(const char *path)
 {
     return export_files_table_of(path) != EXPORT_FILES_NONE || export_files_is_archive(path) ||
-           parts_looks_like(path, &cli_upload_users, parts_has_users);
+           parts_looks_like(path, &bulk_file_users, parts_has_users);
 }
 
 /* The node does not know the profiles that a dry run would have created. */
-static void parts_drop_planned_profile(const struct cli_upload *u, Admin__BulkRow *row,
+static void parts_drop_planned_profile(const struct bulk_file *f, Admin__BulkRow *row,
                                        void *arg)
 {
-    char **profile = cli_upload_cell(u, row, "service_profile");
+    char **profile = bulk_file_cell(f, row, "service_profile");
     if (profile && export_objects_is_planned(arg, &kinds_telephony_profile, *profile))
         **profile = '\0';
 }
@@ -154,11 +154,11 @@ static void parts_import_users(struct export_objects *objects,
     struct migration *m = objects->m;
     CLEANUP(cli_upload_done)
     struct cli_upload u = {.file_name = entry->name,
-                           .adjust = m->is_dry_run ? parts_drop_planned_profile : NULL,
-                           .arg = objects};
-    if (!parts_open(m, &u, &cli_upload_users, entry->file) || is_check)
+                           .file.adjust = m->is_dry_run ? parts_drop_planned_profile : NULL,
+                           .file.arg = objects};
+    if (!parts_open(m, &u, &bulk_file_users, entry->file) || is_check)
         return;
-    if (!cli_upload_has_column(&u, "password"))
+    if (!bulk_file_has_column(&u.file, "password"))
         migration_warn(m, "users", (struct migration_place){entry->name, 0}, "",
                        "passwords cannot be taken from an export; new users log in by LDAP or "
                        "single sign-on, or need a new password");
@@ -212,14 +212,14 @@ static bool parts_is_domain(struct span cell)
 }
 
 /* Without a header, one of the first rows has two domains in the right columns. */
-static bool parts_has_contacts(struct cli_upload *u)
+static bool parts_has_contacts(struct bulk_file *f)
 {
-    const struct table_reader *reader = &u->stream.reader;
-    if (reader->header_line || cli_upload_has_column(u, "info"))
-        return cli_upload_has_column(u, "contact_id");
+    const struct table_reader *reader = &f->stream.reader;
+    if (reader->header_line || bulk_file_has_column(f, "info"))
+        return bulk_file_has_column(f, "contact_id");
     int rc = 1;
     for (size_t i = 0; i < 10 && rc != 0; i++)
-        if ((rc = cli_table_stream_next(&u->stream)) > 0 && parts_is_domain(reader->cells[1]) &&
+        if ((rc = table_stream_next(&f->stream)) > 0 && parts_is_domain(reader->cells[1]) &&
             parts_is_domain(reader->cells[3]))
             return true;
     return false;
@@ -229,17 +229,17 @@ bool export_parts_is_contact_list(const char *path)
 {
     if (export_files_is_archive(path))
         return false;
-    return parts_looks_like(path, &cli_upload_contacts, parts_has_contacts) ||
+    return parts_looks_like(path, &bulk_file_contacts, parts_has_contacts) ||
            (strcasestr(basename(path), "contact") && !export_parts_is_export(path));
 }
 
-static void parts_mark_planned_user(const struct cli_upload *u, Admin__BulkRow *row, void *arg)
+static void parts_mark_planned_user(const struct bulk_file *f, Admin__BulkRow *row, void *arg)
 {
     CLEANUP(strbuf_done) struct strbuf text = {0};
     CLEANUP(arena_done) struct arena arena = {0};
     const struct migration *m = arg;
-    char **id = cli_upload_cell(u, row, "user_id");
-    char **domain = cli_upload_cell(u, row, "user_domain");
+    char **id = bulk_file_cell(f, row, "user_id");
+    char **domain = bulk_file_cell(f, row, "user_domain");
     struct address address;
     if (!id)
         return;
@@ -261,15 +261,15 @@ void export_parts_run_contact_lists(struct migration *m, char *const *paths, siz
         const struct migration_place whole = {paths[i], 0};
         CLEANUP(cli_upload_done)
         struct cli_upload u = {.file_name = paths[i],
-                               .adjust = m->is_dry_run ? parts_mark_planned_user : NULL,
-                               .arg = m};
+                               .file.adjust = m->is_dry_run ? parts_mark_planned_user : NULL,
+                               .file.arg = m};
         FILE *file = fopen(paths[i], "re");
         if (!file) {
             migration_fail(m, whole, strerror(errno));
             return;
         }
-        const bool is_open = parts_open(m, &u, &cli_upload_contacts, file);
-        if (is_open && table_reader_is_empty(&u.stream.reader))
+        const bool is_open = parts_open(m, &u, &bulk_file_contacts, file);
+        if (is_open && table_reader_is_empty(&u.file.stream.reader))
             migration_refuse(m, "files", whole, "", "the file is empty");
         else if (is_open)
             parts_run_jobs(m, &u, "contacts", PARTS_JOB_ROWS);

@@ -81,7 +81,7 @@ static int cli_bulk_update(struct cli_command *command)
         return CLI_EXIT_USAGE;
     const bool is_all = cli_command_flag(command, "all") != NULL;
     if (command->arg_count > 0 && !request.n_where && !is_all && !input.field_count)
-        return cli_upload_run_with(command, &cli_upload_updates);
+        return cli_upload_run_with(command, &bulk_file_updates);
     if (command->arg_count > 0 || (request.n_where > 0) == is_all || !input.field_count) {
         cli_output_error(
             "presencectl bulk update --where home_cluster=true --im-enabled true",
@@ -228,26 +228,25 @@ static const struct cli_verb cli_bulk_verb_rows[] = {
      "Set fields of the users in a CSV file, or of those that a query selects.", 0, 0, 1,
      .run = cli_bulk_update, .make_flags = cli_bulk_update_flags},
     {"bulk", "insert", "FILE", "Create users from a Bulk Administration CSV file.", 0, 1, 1,
-     .run = cli_upload_run, .flags = cli_bulk_insert_flags, .data = &cli_upload_users},
+     .run = cli_upload_run, .flags = cli_bulk_insert_flags, .data = &bulk_file_users},
     {"bulk", "delete", "FILE [--dry-run] [--yes]", "Remove the users that a file lists.",
      CLI_OPTION_YES, 1, 1, .run = cli_upload_run, .flags = cli_bulk_dry_file_flags,
-     .data = &cli_upload_removals},
+     .data = &bulk_file_removals},
     {"bulk", "export", "FILE", "Write users to a new CSV file.", 0, 1, 1,
      .run = cli_bulk_export, .flags = cli_bulk_export_flags,
      .data = RPC_SIGNATURE(BulkService_ExportUsers)},
     {"bulk", "rename", "FILE [--dry-run]", "Change the IM addresses that a CSV file lists.", 0,
-     1, 1, .run = cli_upload_run, .flags = cli_bulk_dry_file_flags,
-     .data = &cli_upload_renames},
+     1, 1, .run = cli_upload_run, .flags = cli_bulk_dry_file_flags, .data = &bulk_file_renames},
     {"bulk", "convert", "--scheme SCHEME | --to-domain DOMAIN [--dry-run]",
      "Convert IM addresses to another scheme or domain.", 0, 0, 0, .run = cli_bulk_convert,
      .flags = cli_bulk_convert_flags},
     {"bulk", "sip-credentials", "FILE", "Set the SIP passwords of users from a CSV file.", 0, 1,
      1, .run = cli_upload_run, .flags = cli_bulk_file_flags,
-     .data = &cli_upload_sip_credentials},
+     .data = &bulk_file_sip_credentials},
     {"bulk", "import-lines", "FILE", "Add or update lines from a CSV file.", 0, 1, 1,
-     .run = cli_upload_run, .flags = cli_bulk_file_flags, .data = &cli_upload_lines},
+     .run = cli_upload_run, .flags = cli_bulk_file_flags, .data = &bulk_file_lines},
     {"bulk", "import-contacts", "FILE", "Add contacts from a CSV file.", 0, 1, 1,
-     .run = cli_upload_run, .flags = cli_bulk_dry_file_flags, .data = &cli_upload_contacts},
+     .run = cli_upload_run, .flags = cli_bulk_dry_file_flags, .data = &bulk_file_contacts},
     {"bulk", "export-contacts", "FILE", "Write contact lists to a new CSV file.", 0, 1, 1,
      .run = cli_bulk_export, .flags = cli_bulk_export_flags,
      .data = RPC_SIGNATURE(BulkService_ExportContacts)},

@@ -60,6 +60,8 @@ VALUES = {
     "Backup.id": "1",
     "Backup_ReadUpload.id": "0" * 32,
     "Backup_ReadUpload.node": "n1",
+    "Bulk_ReadFile.data": "eA==",
+    "Bulk_ReadFile.method": "DeleteUsers",
     "Bulk_RenameUsers.columns": ["name", "address"],
     "Bulk_SetSipCredentials.columns": ["name", "sip_password"],
     "CalendarServer.type": "caldav",

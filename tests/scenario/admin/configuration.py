@@ -350,7 +350,7 @@ def a_file_with_former_names_applies():
     expect((group["mode"], group["fallback_seconds"]) == ("manual", "manual"), group)
     config(node, "diff", "user: [{name: former, title: Chief}]")
     twice = "settings: {xmpp.work: 300, xmpp.cpu_ms_per_second: 400}"
-    expect("xmpp.cpu_ms_per_second is given twice" in config(node, "apply", twice, code=2))
+    expect("xmpp.cpu_ms_per_second is given twice" in config(node, "apply", twice, code=1))
     node.ctl("user", "remove", "former", "--yes")
     config(node, "apply", "{settings: {}, groups: []}", "--prune", "--yes")
 

@@ -18,7 +18,7 @@ import requests
 from admin.empty_site import CORP, EmptySite
 from cases import case, expect, wait_for
 from console.console_page import (MARKUP, act, browser, header, inspect, log_in, row, section,
-                                  to_close, view)
+                                  to_close, upload_table, view)
 from login import tokens
 from messages.uploads import upload
 from server import ADMIN_PORT, DOMAIN, PASSWORD, Cluster, Server
@@ -287,7 +287,7 @@ def users_sessions_and_bulk_jobs():
     )
     with browser().open(node()) as page:
         page.go("jobs")
-        act(page, "main", "Insert users", {"File": {"file": str(users)}})
+        upload_table(page, "Insert users", users)
         page.see(".progress", "2 created, 0 updated, 0 disabled, 1 failed")
         page.press("main", "Report")
         page.see(f"dialog {row('4')}", MARKUP)
@@ -338,7 +338,7 @@ def settings_groups_contacts_and_tokens():
         page.see("dialog input[type=password]:invalid", "")  # empty, so it cannot be saved
         page.press("dialog", "Cancel")
         page.go("jobs")
-        act(page, "main", "Import contacts", {"File": {"file": str(contacts)}})
+        upload_table(page, "Import contacts", contacts)
         page.see("tr:has-text('contacts.csv'):has-text('succeeded')", "100 / 100")
         page.go("nodes")
         act(page, row("pair1"), "Edit", {"Mode": "ACTIVE_STANDBY", "Fallback after": "77"})

@@ -33,6 +33,18 @@ def act(page, within, button, values=None, confirm=None):
     expect(not problem, button, values, "was refused:", problem)
 
 
+def upload_table(page, button, path, values=None, shown=()):
+    """Starts a bulk job from a file, whose preview must have the texts `shown`."""
+    page.press("main", button)
+    page.fill("dialog", {"File": {"file": str(path)}, **(values or {})})
+    page.press("dialog", "Next")
+    for text in ("Columns:", *shown):
+        page.see("dialog .preview", text)
+    page.press("dialog", button)
+    page.see("dialog", "The job goes on")
+    page.press("dialog", "Close")
+
+
 def view(page, within, button, text):
     """Presses a button that opens a dialog to read."""
     page.press(within, button)

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 import { call, callAll, kindOf, type Schema } from "../core/api";
-import { uploadCsv, type UploadId } from "../core/csv";
+import { readFile, sendParts, type UploadId } from "../core/bulk";
 import { download } from "../core/download";
 import { formatCount, t, translate } from "../core/i18n";
 import { href } from "../core/links";
 import { useLoad, useQuery, type Live } from "../core/live";
-import type { BulkRowsRequestInput, Job } from "../core/messages";
-import { Action, type Ask } from "../ui/action";
+import type { BulkFilePart, BulkRowsRequestInput, Job } from "../core/messages";
+import { Action, type Ask, type Progress as OnProgress } from "../ui/action";
 import { writableFields } from "../ui/object";
 import { ListTable, Table } from "../ui/table";
 import { Badge, Loaded, Section, Viewer } from "../ui/widgets";
@@ -91,24 +91,72 @@ interface UploadProps {
   danger?: string;
 }
 
+type UploadForm = BulkRowsRequestInput & { file: File; encoding?: string };
+
+const PREVIEW_REMARKS_MAX = 10;
+
+/** What the node has read: its rows and columns, and the first of its errors and warnings. */
+function describeFile(parts: BulkFilePart[]): string {
+  const rows = parts.flatMap((part) => part.rows);
+  const errors = rows
+    .filter((row) => row.error)
+    .map(({ line, error }) => ({ line, message: error }));
+  const remarks = [...errors, ...parts.flatMap((part) => part.warnings)];
+  const { columns = [], ignoredColumns = [] } = parts[0] ?? {};
+  return [
+    t("Rows: {0}. Unreadable rows: {1}.", formatCount(rows.length), formatCount(errors.length)),
+    t("Columns: {0}", columns.join(", ")),
+    ...(ignoredColumns.length ? [t("Ignored columns: {0}", ignoredColumns.join(", "))] : []),
+    ...remarks
+      .slice(0, PREVIEW_REMARKS_MAX)
+      .map(({ line, message }) => t("Line {0}: {1}", line, message)),
+    ...(remarks.length > PREVIEW_REMARKS_MAX ? ["…"] : []),
+  ].join("\n");
+}
+
 function Upload({ id, name, columns, more, danger }: UploadProps) {
   const file: Schema = {
     type: "file",
     description: t("CSV, with columns such as {0}.", columns),
     "x-required": true,
   };
+  const encoding: Schema = {
+    type: "string",
+    description: t("Such as CP1252. Empty: UTF-8, or that of a byte order mark."),
+  };
+  let parts: BulkFilePart[] = []; // of the preview, which precedes every submit
+  const preview = async ({ file, encoding, keepEmpty }: UploadForm, progress: OnProgress) => {
+    parts = await readFile(id, file, { encoding, keepEmpty }, progress);
+    return describeFile(parts);
+  };
+  const submit = (
+    { file, dryRun, keepEmpty, featureGroupTemplate }: UploadForm,
+    progress: OnProgress,
+  ) =>
+    sendParts(
+      id,
+      parts,
+      {
+        subject: file.name,
+        ignoredColumns: parts[0]?.ignoredColumns,
+        dryRun,
+        keepEmpty,
+        featureGroupTemplate,
+      },
+      progress,
+    );
   return (
     <Action
       id={id}
       name={name}
-      verb={t("Upload")}
+      verb={t("Next")}
+      previewVerb={name}
       result={showJob}
       text={danger}
       look={danger ? "danger" : undefined}
-      ask={{ file, ...more, dryRun: { type: "boolean" } }}
-      submit={({ file, ...options }: BulkRowsRequestInput & { file: File }, progress) =>
-        uploadCsv(id, file, progress, options)
-      }
+      ask={{ file, encoding, ...more, dryRun: { type: "boolean" } }}
+      preview={preview}
+      submit={submit}
     />
   );
 }

@@ -159,9 +159,7 @@ export function Collection({
   );
   const tools = (
     <>
-      {kind.noun === "line" && (
-        <Search name={t("Name begins with")} search={setPrefix} />
-      )}
+      {kind.noun === "line" && <Search name={t("Name begins with")} search={setPrefix} />}
       <CreateObject kind={kind} values={defaults} look="primary" />
     </>
   );

@@ -34,9 +34,8 @@ function groups(): [title: string, prefixes: string][] {
 
 function groupOf({ name }: Setting): string {
   const all = groups();
-  return (all.find(([, prefixes]) =>
-    prefixes.split(" ").includes(name.replace(/\..*/, "")),
-  ) ?? all.at(-1)!)[0];
+  return (all.find(([, prefixes]) => prefixes.split(" ").includes(name.replace(/\..*/, ""))) ??
+    all.at(-1)!)[0];
 }
 
 /** "5m" is "5 minutes". Other values stay as they are. */
@@ -61,12 +60,7 @@ export function EditSetting({
 }) {
   const units = unitsOfRange(range);
   const amount = units ? parseAmount(value, units) : NaN;
-  const common = {
-    id: "SettingService_Set",
-    name: button,
-    subject: name,
-    text: help,
-  } as const;
+  const common = { id: "SettingService_Set", name: button, subject: name, text: help } as const;
   if (units && !Number.isNaN(amount)) {
     const [least = "", most = ""] = range.split("..").map((limit) => inWords(limit, range));
     const submit = ({ value: edited = String(amount) }: { value?: string }) => {
@@ -143,8 +137,7 @@ function Group({ title, settings }: { title: string; settings: Setting[] }) {
               t("Name"),
               (s) => (
                 <>
-                  <strong>{titleOf(s.name)}</strong>{" "}
-                  <code class="muted">{s.name}</code>
+                  <strong>{titleOf(s.name)}</strong> <code class="muted">{s.name}</code>
                   <small lang="en">{s.help}</small>
                 </>
               ),
@@ -166,9 +159,7 @@ export function Settings({ argument }: { argument: string }) {
   const titles = groups().map(([title]) => title);
   const matches = ({ name, help, isSet }: Setting) =>
     (isSet || !isSetOnly) &&
-    `${name} ${titleOf(name)} ${help}`
-      .toLowerCase()
-      .includes(text.toLowerCase());
+    `${name} ${titleOf(name)} ${help}`.toLowerCase().includes(text.toLowerCase());
   return (
     <>
       <Section title={t("Cluster settings")} command="setting list">

@@ -2,7 +2,7 @@
 // Selects users in the user list, and changes them in one job.
 import { useState } from "preact/hooks";
 import { callAll, kindOf, Problem, type Schema } from "../core/api";
-import { sendRows, snakeCase } from "../core/csv";
+import { partsOf, sendParts, snakeCase } from "../core/bulk";
 import { formatCount, label, t } from "../core/i18n";
 import type { ListUsersRequestInput, User } from "../core/messages";
 import { Action, type Progress } from "../ui/action";
@@ -49,10 +49,12 @@ function UpdateUsers({ selection, isCentral }: { selection: Selection; isCentral
       ([field, value]) => [snakeCase(field), value] as const,
     );
     const values = changes.map(([, value]) => value);
-    const job = await sendRows(
+    const job = await sendParts(
       "BulkService_UpdateListedUsers",
-      ["name", ...changes.map(([field]) => field)],
-      [...selection.keys].map((user, i) => ({ line: i + 1, cells: [user, ...values] })),
+      partsOf(
+        ["name", ...changes.map(([field]) => field)],
+        [...selection.keys].map((user, i) => ({ line: i + 1, cells: [user, ...values] })),
+      ),
       { subject: changes.map((change) => change.join("=")).join(", ") },
       progress,
     );

@@ -46,7 +46,7 @@ interface ActionProps<Id extends OperationId, Form, Result> {
   /** A warning about the values in the form, if any. */
   warn?: (edited: NoInfer<Form>) => string | false;
   /** Says what the form's values would remove or change. Unless that is empty, the user must confirm it. */
-  preview?: (edited: NoInfer<Form>) => Promise<string>;
+  preview?: (edited: NoInfer<Form>, progress: Progress) => Promise<string>;
   /** The text of the button that confirms the preview. By default "Continue anyway". */
   previewVerb?: string;
   /** Replaces the call. It gets only the fields that the user has edited. */
@@ -114,7 +114,7 @@ function ActionForm({
     const progress: Progress = (done, total) =>
       setState({ isBusy: true, progress: [done, total] });
     const resolved = await withAddresses(fields, request);
-    const found = shownLoss ? "" : await preview?.(resolved);
+    const found = shownLoss ? "" : await preview?.(resolved, progress);
     if (found) {
       setLoss({ edited, text: found });
       setState({});
@@ -159,7 +159,7 @@ function ActionForm({
       <footer>
         {warning && <p class="notice warn">{warning}</p>}
         {shownLoss && (
-          <p role="alert" class="notice warn">
+          <p role="alert" class="notice warn preview">
             {shownLoss}
           </p>
         )}

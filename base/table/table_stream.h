@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Reads a table file of any size in pieces. A file in UTF-16 or UTF-32 is read at once, and may
- * have 64 MiB. Prints nothing. */
+ * have 64 MiB. */
 #pragma once
 
 #include <stdio.h>
 
 #include "base/table/table_reader.h"
 
-struct cli_table_stream {
+struct table_stream {
     struct table_reader reader;
 
     /* Private. */
@@ -19,10 +19,10 @@ struct cli_table_stream {
 
 /* Takes a zeroed struct and borrows the file. Until the first row is read, it may be called
  * again to try another layout. Returns false with reader.error set. */
-bool cli_table_stream_open(struct cli_table_stream *s, FILE *file,
-                           const struct table_layout *layout, const char *encoding);
+bool table_stream_open(struct table_stream *s, FILE *file, const struct table_layout *layout,
+                       const char *encoding);
 
 /* As table_reader_next(); or ERR_STORAGE with reader.error set if the rest cannot be read. */
-int cli_table_stream_next(struct cli_table_stream *s);
+int table_stream_next(struct table_stream *s);
 
-void cli_table_stream_done(struct cli_table_stream *s);
+void table_stream_done(struct table_stream *s);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "admin/cli/core/cli_table_stream.h"
+#include "base/table/table_stream.h"
 
 #include <errno.h>
 
@@ -8,7 +8,7 @@
 enum { STREAM_PIECE = 8 << 20, STREAM_WIDE_MAX = 64 << 20 }; /* bytes */
 
 /* Reads until the buffer has `size` bytes or the file ends. */
-static bool stream_fill(struct cli_table_stream *s, size_t size)
+static bool stream_fill(struct table_stream *s, size_t size)
 {
     while (!s->is_at_end && s->bytes.size < size) {
         char *buffer = strbuf_reserve(&s->bytes, 65536);
@@ -25,7 +25,7 @@ static bool stream_fill(struct cli_table_stream *s, size_t size)
 }
 
 /* The size of the whole lines in the buffer. */
-static size_t stream_piece_size(const struct cli_table_stream *s)
+static size_t stream_piece_size(const struct table_stream *s)
 {
     size_t size = s->bytes.size;
     while (!s->is_at_end && size > 0 && s->bytes.data[size - 1] != '\n' &&
@@ -34,8 +34,8 @@ static size_t stream_piece_size(const struct cli_table_stream *s)
     return size > 0 ? size : s->bytes.size;
 }
 
-bool cli_table_stream_open(struct cli_table_stream *s, FILE *file,
-                           const struct table_layout *layout, const char *encoding)
+bool table_stream_open(struct table_stream *s, FILE *file, const struct table_layout *layout,
+                       const char *encoding)
 {
     s->file = file;
     table_reader_done(&s->reader);
@@ -55,7 +55,7 @@ bool cli_table_stream_open(struct cli_table_stream *s, FILE *file,
                              span_first(strbuf_span(&s->bytes), s->first_size), encoding) == 0;
 }
 
-int cli_table_stream_next(struct cli_table_stream *s)
+int table_stream_next(struct table_stream *s)
 {
     if (s->first_size > 0)
         strbuf_consume(&s->bytes, s->first_size);
@@ -71,7 +71,7 @@ int cli_table_stream_next(struct cli_table_stream *s)
     return table_reader_next(&s->reader);
 }
 
-void cli_table_stream_done(struct cli_table_stream *s)
+void table_stream_done(struct table_stream *s)
 {
     table_reader_done(&s->reader);
     strbuf_wipe(&s->bytes);
