@@ -14,9 +14,7 @@
 #include "replication/apply/peer/apply_outbox.h"
 #include "replication/apply/refusal.h"
 #include "replication/raft/command.h"
-#include "replication/raft/level.h"
 #include "replication/read/read.h"
-#include "replication/read/read_node.h"
 #include "replication/read/read_peer.h"
 #include "replication/replica.h"
 
@@ -143,7 +141,6 @@ static bool component_queue_holds(struct component_queue *q, uint64_t index)
 static void component_queue_read_inbox(struct component_queue *q, struct strbuf *out)
 {
     const struct statedb_view *view = im_view(q->worker->im);
-    const bool is_final = read_node_has_level(view, LEVEL_COMPONENT_ROOMS);
     Peering__Item item = PEERING__ITEM__INIT;
     int rc = 0;
 
@@ -161,7 +158,7 @@ static void component_queue_read_inbox(struct component_queue *q, struct strbuf 
         item.position = row->stamp_us;
         federation_render_item(view, &item, out);
     }
-    q->is_inbox_done = is_final && rc >= 0;
+    q->is_inbox_done = rc >= 0;
 }
 
 void component_queue_flush(struct component_queue *q)

@@ -2,8 +2,8 @@
 /* Writes the replicated queue of a component (apply_component.h) to its active connection.
  * Delivery is at least once: the next connection may get the last items again.
  *
- * Below command level 4, users' messages are in the inbox of the component's domain instead.
- * They are written first, also after the upgrade.
+ * Releases before 0.5.0 stored users' messages in the inbox of the component's domain. Any that
+ * are left there are written first.
  *
  * Threads: the given worker. */
 #pragma once

@@ -16,7 +16,6 @@
 #include "node/im/core/presence.h"
 #include "node/im/remote/remote_domain.h"
 #include "node/im/remote/remote_input.h"
-#include "node/im/remote/remote_presence.h"
 #include "node/im/room/rooms.h"
 #include "node/peering/peering_stanza.h"
 #include "node/xmpp/core/server_info.h"
@@ -207,7 +206,7 @@ static void component_show(const struct component_stanza *in)
 }
 
 /* Treats stored messages, subscription stanzas and all traffic of rooms, like another server's.
- * Returns false for any other stanza, and while a node of an earlier release is a member. */
+ * Returns false for any other stanza. */
 static bool component_federate(const struct component_stanza *from)
 {
     struct im *im = from->component->im;
@@ -228,8 +227,7 @@ static bool component_federate(const struct component_stanza *from)
 
     const bool is_stored =
         in.to.local.size && im_is_local(im, in.stanza.to) && federation_input_is_durable(&in);
-    if (!queue || !(is_stored || rooms_is(im, in.stanza.to)) ||
-        !remote_presence_queues_rooms(im, in.stanza.from))
+    if (!queue || !(is_stored || rooms_is(im, in.stanza.to)))
         return false;
     federation_input_take(&in);
     if (result.item && !result.is_durable)

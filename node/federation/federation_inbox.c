@@ -76,14 +76,12 @@ static void receipt_relay(const struct federation_inbox *inbox, Peering__Item *i
 static void receipt_dispatch(struct federation_inbox *inbox, Peering__Item *item, uint64_t home)
 {
     Peering__Frame frame = PEERING__FRAME__INIT;
-    const bool is_of_room = item->body_case == PEERING__ITEM__BODY_STANZA &&
-                            packet_kind_of(item->stanza->kind) == PACKET_GROUPCHAT;
 
     if (home) {
         receipt_relay(inbox, item, home);
         return;
     }
-    if (item->body_case != PEERING__ITEM__BODY_PRESENCE && !is_of_room) {
+    if (item->body_case != PEERING__ITEM__BODY_PRESENCE) {
         federation_inbox_flush(inbox);
         peering_stanza_take(inbox->context->worker, item, inbox->last_index);
         return;

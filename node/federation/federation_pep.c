@@ -13,9 +13,7 @@
 #include "node/xmpp/pep/xmpp_caps.h"
 #include "proto/xmpp/core/xmpp_ns.h"
 #include "proto/xmpp/ext/caps.h"
-#include "replication/raft/level.h"
 #include "replication/read/read.h"
-#include "replication/read/read_node.h"
 
 /* A resource that gets the last items once its capabilities are known. */
 struct federation_pep_wait {
@@ -116,11 +114,7 @@ bool federation_pep_follows(const struct federation_context *c, struct span user
 {
     READ_OWNED Store__RosterRow *row = NULL;
 
-    /* An older node does not pass on the answer to a capabilities request. */
-    if (!read_node_has_level(c->view, LEVEL_FEDERATED_PEP) ||
-        read_roster_item(c->view, user, im_bare(contact), &row) != 1)
-        return false;
-    return row->is_to;
+    return read_roster_item(c->view, user, im_bare(contact), &row) == 1 && row->is_to;
 }
 
 /* Removes the resource with a full JID; all of them for a bare JID or SPAN_NONE. Returns

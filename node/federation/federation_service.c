@@ -11,8 +11,6 @@
 #include "node/federation/federation_outbox.h"
 #include "node/federation/federation_server.h"
 #include "node/im/core/im_worker.h"
-#include "replication/raft/level.h"
-#include "replication/read/read_node.h"
 #include "replication/read/read_peer.h"
 #include "replication/replica.h"
 
@@ -63,8 +61,7 @@ static void federation_ticked(struct wheel_timer *timer, void *arg)
         return; /* no tick until the settings change */
     loop_timer_after(c->loop, timer, FEDERATION_TICK_MS);
     replica_status(im_replica(c->im), &status);
-    if (status.is_leader && read_node_has_level(c->view, LEVEL_FEDERATION) &&
-        !egress_refusal(EGRESS_ACT))
+    if (status.is_leader && !egress_refusal(EGRESS_ACT))
         federation_outbox_tick(&s->outbox, is_slow_tick);
     else
         federation_outbox_stop(&s->outbox);

@@ -31,6 +31,7 @@ int im_lifecycle_open_worker(struct im *im, unsigned index)
     room_status_open(w);
     feed_load_settings(w);
     drain_open(&w->drain, w);
+    w->has_spool = w->im->config.spool != NULL;
     feed_load_nodes(w);
     for (int i = 0; i < IM_GAUGE_COUNT; i++)
         w->gauges[i] = im_gauge((enum im_gauge)i);

@@ -24,7 +24,6 @@ struct imcluster {
     bool is_dead[IMCLUSTER_NODES];
     bool is_deaf[IMCLUSTER_NODES][IMCLUSTER_NODES]; /* [to][from]: silent loss */
     bool is_slow;          /* unicast posts wait for imcluster_hurry() */
-    bool is_upgrading;     /* the other nodes announce command level 1 */
     struct strbuf waiting; /* the delayed posts, in order */
 };
 
@@ -134,7 +133,7 @@ static inline void imcluster_make(struct imcluster *c)
         up.node_id = c->nodes[i].node_id;
         up.node_name = i == 1 ? (char *)"n2" : (char *)"n3";
         up.epoch = 1;
-        up.level = c->is_upgrading ? 1 : COMMAND_LEVEL;
+        up.level = COMMAND_LEVEL;
         up.boot_id = 7; /* so that the change feed reports it */
         imworld_commit(&c->nodes[0], STORE_COMMAND(NODE_UP, node_up, &up));
         c->nodes[i].host = &c->nodes[0];
@@ -265,24 +264,13 @@ struct test {
     struct imclient a, a2, b, b2, b3, carol, carol2;
 };
 
-static inline int imcluster_setup_with(void **state, bool is_upgrading)
+static inline int imcluster_setup(void **state)
 {
     struct test *t = mem_zeroed(1, sizeof(*t));
-    t->c.is_upgrading = is_upgrading;
     imcluster_make(&t->c);
     imworld_befriend(&t->c.nodes[N1], ALICE, BOB);
     *state = t;
     return 0;
-}
-
-static inline int imcluster_setup(void **state)
-{
-    return imcluster_setup_with(state, false);
-}
-
-static inline int imcluster_setup_upgrading(void **state)
-{
-    return imcluster_setup_with(state, true);
 }
 
 static inline int imcluster_teardown(void **state)

@@ -5,7 +5,6 @@
 
 #include "node/im/core/im_worker.h"
 #include "node/im/spool/spool.h"
-#include "node/im/sync/feed.h"
 #include "replication/replica.h"
 #include "tests/support/imcluster.h"
 
@@ -22,7 +21,7 @@ static inline int imspool_setup(void **state)
     if (spool_open(w->dir.path, w->replica, &w->im->config.spool, &why) < 0)
         fail_msg("%s", why.data);
     for (unsigned i = 0; i < IMWORLD_WORKERS; i++)
-        feed_load_nodes(im_worker_at(w->im, i));
+        im_worker_at(w->im, i)->has_spool = true;
     return 0;
 }
 

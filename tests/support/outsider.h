@@ -9,6 +9,7 @@
 #include "node/federation/component_queue.h"
 #include "node/im/core/im_worker.h"
 #include "node/im/remote/remote_domain.h"
+#include "node/im/remote/remote_input.h"
 #include "node/im/remote/remote_presence.h"
 #include "proto/xml/xml_reader.h"
 #include "tests/support/imcluster.h"
@@ -137,14 +138,46 @@ static inline void outsider_say(const struct outsider *o, enum packet_class clas
     packet_unref(p);
 }
 
+/* Subscription stanzas go through the log, as those of component_session.c do. */
+static inline void outsider_subscribe(const struct outsider *o, enum presence_kind kind,
+                                      const char *to)
+{
+    static const Store__SubscribeKind kinds[] = {
+        [PRESENCE_SUBSCRIBE] = STORE__SUBSCRIBE_KIND__SUBSCRIBE_ASK,
+        [PRESENCE_SUBSCRIBED] = STORE__SUBSCRIBE_KIND__SUBSCRIBE_GRANT,
+        [PRESENCE_UNSUBSCRIBE] = STORE__SUBSCRIBE_KIND__SUBSCRIBE_CANCEL,
+        [PRESENCE_UNSUBSCRIBED] = STORE__SUBSCRIBE_KIND__SUBSCRIBE_DENY};
+    struct remote_input_queue *queue = remote_domain_input(o->remote);
+    Peering__Subscription subscription = PEERING__SUBSCRIPTION__INIT;
+    Peering__Item item = PEERING__ITEM__INIT;
+    Store__PeerLimits limits = STORE__PEER_LIMITS__INIT;
+    Store__PeerChange change = STORE__PEER_CHANGE__INIT;
+
+    if (!queue)
+        return;
+    subscription.from = UNCONST(CONTACT);
+    subscription.to = UNCONST(to);
+    subscription.kind = kinds[kind];
+    item.body_case = PEERING__ITEM__BODY_SUBSCRIPTION;
+    item.subscription = &subscription;
+    limits.roster_max = o->w->settings.roster_max;
+    change.step = STORE__PEER_CHANGE__STEP__FEDERATION_RECEIVE;
+    change.item = &item;
+    change.limits = &limits;
+    remote_input_federated(queue, span_text(to), SPAN_NONE, &change, NULL);
+}
+
 /* Sends presence from the contact's resource `phone`, or from the bare JID for a
  * subscription. */
 static inline void outsider_show(const struct outsider *o, enum presence_kind kind,
                                  const char *to)
 {
-    struct presence fields = {.kind = kind, .from = SPAN(CONTACT), .to = span_text(to)};
-    if (!presence_is_subscription(&fields))
-        fields.from = SPAN(CONTACT "/phone");
+    const struct presence fields = {
+        .kind = kind, .from = SPAN(CONTACT "/phone"), .to = span_text(to)};
+    if (presence_is_subscription(&fields)) {
+        outsider_subscribe(o, kind, to);
+        return;
+    }
     struct presence *p = presence_new(&fields);
     remote_domain_send_presence(o->remote, p);
     presence_unref(p);

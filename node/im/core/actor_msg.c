@@ -61,9 +61,6 @@ static void actor_msg_deliver_to(struct actor_msg *n, struct span user)
     case ACTOR_MSG_EVENT:
         pep_notify_received(w, user, n->packet);
         break;
-    case ACTOR_MSG_TAKEN:
-        session_mirror_taken(w, span_of(n->sender_id, SESSION_ID_SIZE), n->n, &n->by);
-        break;
     case ACTOR_MSG_RESERVE:
         delivery_reserve(w, user, n->packet, n->after_index);
         break;

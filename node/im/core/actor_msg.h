@@ -30,7 +30,6 @@ enum actor_msg_kind {
     ACTOR_MSG_WITHDRAW,  /* presence->from (full JID) may have missed a revocation by this user
                           */
     ACTOR_MSG_EVENT,     /* a PACKET_EVENT from a contact that this user is subscribed to */
-    ACTOR_MSG_TAKEN,     /* a session was sent the early copy of this user's message */
     ACTOR_MSG_RESERVE,   /* asks the user's sessions to reserve a number for the packet */
     ACTOR_MSG_RESERVED,  /* a session's answer */
     ACTOR_MSG_ROOM,      /* a status or chat state in a room (room_status.h), for `worker` */
@@ -57,8 +56,8 @@ struct actor_msg {
     bool is_held;       /* ACTOR_MSG_ROOM: it waits for a message of its sender */
     bool is_directed;   /* presence: deliver regardless of subscription */
     bool is_withdrawal; /* unavailable presence that crosses a new wall */
-    /* ACTOR_MSG_TAKEN and ACTOR_MSG_RESERVED: stanza n of session sender_id, and the recipient
-     * and its sequence number. */
+    /* ACTOR_MSG_RESERVED: stanza n of session sender_id, and the recipient and its sequence
+     * number. */
     char sender_id[SESSION_ID_SIZE];
     uint64_t n;
     uint64_t epoch; /* ACTOR_MSG_ROOM: the sender's at stanza n */

@@ -6,8 +6,6 @@
 #include "node/im/core/packet.h"
 #include "node/im/core/presence.h"
 #include "replication/raft/command.h"
-#include "replication/raft/level.h"
-#include "replication/read/read_node.h"
 
 char *im_command_text(struct span text)
 {
@@ -56,8 +54,7 @@ Store__Command *im_command_subscribe(const struct im_worker *w, struct span from
     subscribe->body = im_command_bytes(p->body);
     subscribe->items_max = w->settings.roster_max;
     subscribe->is_approved = w->settings.roster_auto_accept && im_is_local(w->im, from);
-    subscribe->is_denial_omitted = p->kind == PRESENCE_SUBSCRIBE &&
-                                   read_node_has_level(im_view(w->im), LEVEL_OMITTED_DENIALS);
+    subscribe->is_denial_omitted = p->kind == PRESENCE_SUBSCRIBE;
     Store__Command *command = mem_zeroed(1, sizeof(*command));
     store__command__init(command);
     *command = *STORE_COMMAND(SUBSCRIBE, subscribe, subscribe);

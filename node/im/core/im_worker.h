@@ -115,11 +115,8 @@ struct im_worker {
     bool will_close;             /* im_lifecycle_prepare_close() */
     bool is_open, is_closing, is_closed, is_evict_asked;
     bool has_expiring_mirrors; /* session_mirror_sweep() may find one */
-    bool has_spool;            /* all nodes can apply spooled messages */
-    bool has_level_2;          /* all nodes know mirrored safe counts and reserved marks */
-    bool has_level_3;   /* all nodes know statuses and send marks that are not in the log */
-    bool has_late_acks; /* see session_needs_ack() */
-    bool is_alone;      /* no other node of the cluster serves users */
+    bool has_spool; /* false only in tests, where messages then wait in their session */
+    bool is_alone;  /* no other node of the cluster serves users */
     void (*closed)(void *arg);
     void *closed_arg;
     struct message closing;

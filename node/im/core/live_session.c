@@ -317,7 +317,6 @@ void live_session_pack_packet(const struct live_session *l, const struct packet 
     m.session_id = live_session_id(l);
     m.wrap = (uint32_t)wrap;
     m.is_addressed = wrap == PACKET_WRAP_NONE && span_equal(l->resource, im_resource(p->to));
-    m.former_n = p->former_n;
     m.bound_index = p->bound_index;
     m.spool_node = p->spool_node;
     m.spool_sequence = p->spool_sequence;
@@ -343,23 +342,6 @@ void live_session_pack_bounce(const struct live_session *l, const struct packet 
     Live__Note note = LIVE__NOTE__INIT;
     note.body_case = LIVE__NOTE__BODY_BOUNCE;
     note.bounce = &m;
-    live_session_pack_note(l, &note, out);
-}
-
-void live_session_pack_taken(const struct live_session *l, uint64_t n,
-                             const struct send_marks_mark *by, struct strbuf *out)
-{
-    Store__SendMark mark = STORE__SEND_MARK__INIT;
-    Live__Taken m = LIVE__TAKEN__INIT;
-    mark.session_id = (ProtobufCBinaryData){SESSION_ID_SIZE, UNCONST(by->session_id)};
-    mark.epoch = by->epoch;
-    mark.seq = by->seq;
-    m.session_id = live_session_id(l);
-    m.n = n;
-    m.by = &mark;
-    Live__Note note = LIVE__NOTE__INIT;
-    note.body_case = LIVE__NOTE__BODY_TAKEN;
-    note.taken = &m;
     live_session_pack_note(l, &note, out);
 }
 

@@ -153,8 +153,6 @@ void live_session_pack_packet(const struct live_session *l, const struct packet 
                               enum packet_wrap wrap, uint64_t after_index, struct strbuf *out);
 void live_session_pack_bounce(const struct live_session *l, const struct packet *p,
                               const char *reason, struct strbuf *out);
-void live_session_pack_taken(const struct live_session *l, uint64_t n,
-                             const struct send_marks_mark *by, struct strbuf *out);
 
 /* Whether l is older than (epoch, version). */
 bool live_session_is_older(const struct live_session *l, uint64_t epoch, uint64_t version);

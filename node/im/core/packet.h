@@ -34,13 +34,13 @@ enum packet_kind {
      * body is the NUL-terminated names of the nodes. */
     PACKET_LAST_ITEMS = 12,
     /* Presence to or from an occupant of a federated room. It is stored until it is delivered,
-     * so that it keeps its place among the room's messages. Level 2. */
+     * so that it keeps its place among the room's messages. */
     PACKET_AVAILABLE = 13,
     PACKET_UNAVAILABLE = 14,
     PACKET_PRESENCE_ERROR = 15,
     /* Another server's stanza on its way to a peer cluster's link; never stored. The body is a
      * packed Peering__Item. A request's origin_id is the payload of the error that its sender
-     * gets if there is no link. Level 4. */
+     * gets if there is no link. */
     PACKET_RELAYED = 16,
 };
 enum { PACKET_KINDS = 17 };
@@ -106,7 +106,6 @@ struct packet {
      * packet with an identity is an early copy and will also be stored. */
     char sender_id[PACKET_SENDER_SIZE];
     uint64_t n;
-    uint64_t former_n;    /* early copy: n of the previous one to the same user, or 0 */
     uint64_t bound_index; /* early copy: log index at which the sender was bound, or 0 */
     uint64_t spool_node, spool_sequence; /* early copy of a spooled message (spool.h), or 0 */
     uint64_t spool_account; /* read_identity_digest() of that message's recipient, or 0 */

@@ -8,7 +8,7 @@
  *
  * A node without a mirror offers the answer to all other nodes. The node of a former session
  * also offers the answer, unless it has the new session. An offer has a session id of zeros,
- * and is never forwarded. Nodes of earlier releases ignore an offer.
+ * and is never forwarded.
  *
  * Threads: the user's worker. */
 #pragma once

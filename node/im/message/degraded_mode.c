@@ -83,8 +83,7 @@ void degraded_mode_begin(struct degraded_mode *o)
         return;
     }
     if (!o->is_on && o->worker->index == 0)
-        log_warn("im: no quorum, degraded mode begins",
-                 LOG_STR("messages", o->worker->has_spool ? "spooled" : "held in memory"));
+        log_warn("im: no quorum, degraded mode begins");
     o->is_on = true;
 }
 

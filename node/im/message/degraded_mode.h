@@ -6,9 +6,6 @@
  * It does not begin while other nodes can take the clients: early copies would be doubled when
  * they move.
  *
- * The spool needs command level 1. Until all nodes have it, messages wait in their session
- * instead.
- *
  * Threads: the owning worker. */
 #pragma once
 

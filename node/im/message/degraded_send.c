@@ -16,31 +16,23 @@
 #include "node/im/stream/pending_op.h"
 #include "node/im/stream/session_input.h"
 #include "node/im/stream/session_output.h"
-#include "replication/raft/level.h"
 #include "replication/read/read_compliance.h"
-#include "replication/read/read_node.h"
 #include "replication/read/read_spool.h"
 #include "replication/replica.h"
 
 /* ---- Spooling --------------------------------------------------------------------------- */
 
-static bool degraded_send_can_spool_transient(const struct im_worker *w)
-{
-    return w->has_spool && read_node_has_level(im_view(w->im), LEVEL_SPOOLED_TRANSIENT);
-}
-
 bool degraded_send_spools_transient(const struct im_worker *w, const struct packet *p)
 {
     return w->degraded.is_on && span_is_none(p->room) &&
            read_compliance_is_content(packet_stored_kind(p)) &&
-           read_compliance_is_on(im_view(w->im)) && degraded_send_can_spool_transient(w);
+           read_compliance_is_on(im_view(w->im)) && w->has_spool;
 }
 
 static bool degraded_send_is_spoolable(const struct pending_op *op)
 {
     return op->packet && span_is_none(op->packet->room) &&
-           (!pending_op_is_transient(op) ||
-            degraded_send_can_spool_transient(op->session->worker));
+           (!pending_op_is_transient(op) || op->session->worker->has_spool);
 }
 
 bool degraded_send_is_acknowledged(const struct session *s)
@@ -104,8 +96,7 @@ static bool degraded_send_may_be_resent(const struct session *s)
 }
 
 /* Whether an earlier stanza awaits the log or another node. A resumption's h can then be below
- * this message, and the client resends it. Below level 5, the store could take a new message
- * for that copy. */
+ * this message, and the client resends it. */
 static bool degraded_send_may_be_uncounted(const struct pending_op *op)
 {
     const struct session *s = op->session;
@@ -113,7 +104,7 @@ static bool degraded_send_may_be_uncounted(const struct pending_op *op)
     for (const struct pending_op *at = TAILQ_FIRST(&s->ops); at != op;
          at = TAILQ_NEXT(at, entry))
         if (!at->is_withdrawn && !at->is_set_aside)
-            return read_node_has_level(im_view(s->worker->im), LEVEL_COPY_CONTENT);
+            return true;
     return false;
 }
 

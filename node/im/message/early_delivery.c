@@ -8,14 +8,12 @@
 #include "base/util/cleanup.h"
 #include "base/util/list.h"
 #include "base/util/mem.h"
-#include "node/im/core/actor_msg.h"
 #include "node/im/core/im_command.h"
 #include "node/im/core/im_worker.h"
 #include "node/im/core/session_state.h"
 #include "node/im/core/user.h"
 #include "node/im/stream/outbound_queue.h"
 #include "node/im/stream/progress.h"
-#include "node/im/sync/feed.h"
 #include "proto/archive/stored_payload.h"
 #include "replication/read/read.h"
 #include "replication/read/read_identity.h"
@@ -240,25 +238,6 @@ bool early_delivery_follows(struct session *s, const struct packet *p, uint64_t 
     return false;
 }
 
-/* Whether the preceding message was already sent to the session, as an early copy or from the
- * log. If not, this copy must wait for it. */
-static bool early_delivery_is_next(const struct session *s, const struct packet *p)
-{
-    if (p->former_n == 0)
-        return true;
-    void *value = NULL;
-    for (size_t position = 0; hashmap_next(&s->early.copies, &position, NULL, &value);) {
-        const struct early_delivery_copy *copy = value;
-        if (copy->identity.n == p->former_n &&
-            memcmp(copy->identity.sender_id, p->sender_id, PACKET_SENDER_SIZE) == 0)
-            return true;
-    }
-    /* The stored predecessor must come through the feed first. Until then this copy is refused,
-     * and its sender retransmits it. */
-    return early_delivery_has_stanza(s->worker, p, p->former_n) &&
-           s->worker->feed.position >= replica_applied(im_replica(s->worker->im));
-}
-
 /* A sender that changes nodes without a quorum can leave its message in two spools. The second
  * copy is not sent. If it is a message of its own, it arrives when both are stored. */
 static bool early_delivery_is_in_two_spools(const struct session *s, const struct packet *p)
@@ -282,7 +261,7 @@ bool early_delivery_begin(struct session *s, const struct packet *p,
     if (known && known->is_confirmed && p->spool_sequence) /* the confirmation was lost */
         spool_backlog_confirm(s->worker, s->live.bare, session_info_id(s), p->spool_node,
                               p->spool_sequence);
-    if (known || !early_delivery_is_next(s, p) || early_delivery_is_in_two_spools(s, p))
+    if (known || early_delivery_is_in_two_spools(s, p))
         return false;
     struct early_delivery_copy *copy = mem_zeroed(1, sizeof(*copy));
     copy->identity = early_delivery_identity_of(p);
@@ -312,16 +291,6 @@ void early_delivery_written(struct session *s, const struct outbound_queue_item 
         return;
     copy->seq = item->seq;
     early_delivery_mark(s, copy);
-    if (item->packet->spool_sequence)
-        return;
-    struct actor_msg *n = actor_msg_new(ACTOR_MSG_TAKEN);
-    actor_msg_add_user(n, im_bare(item->packet->from));
-    memcpy(n->sender_id, copy->identity.sender_id, PACKET_SENDER_SIZE);
-    n->n = copy->identity.n;
-    memcpy(n->by.session_id, s->live.id, SESSION_ID_SIZE);
-    n->by.epoch = s->live.epoch;
-    n->by.seq = s->outbound.has_marks ? item->seq : 0; /* 0: no send mark */
-    actor_msg_send(s->worker, n);
 }
 
 static void early_delivery_forget(struct session *s, struct early_delivery_copy *copy)

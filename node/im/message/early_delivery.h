@@ -7,9 +7,6 @@
  * learns which sessions have confirmed its messages (spool_backlog.h), and the stored message
  * records them.
  *
- * A node of release 0.1.0 has no spool, and sends copies from its memory. It is told which
- * sessions were sent the copy under which sequence number.
- *
  * Threads: the given session's worker. */
 #pragma once
 
@@ -46,11 +43,10 @@ bool early_delivery_is_stored(const struct im_worker *w, const struct packet *p)
  * that node is asked to resend. previous: its sequence number; 0: there is none. */
 bool early_delivery_follows(struct session *s, const struct packet *p, uint64_t previous);
 
-/* Registers a copy that is about to be sent. Returns false for a duplicate. For a copy from
- * 0.1.0, also if the preceding copy was not sent; the sender then retransmits both. */
+/* Registers a copy that is about to be sent. Returns false for a duplicate. */
 bool early_delivery_begin(struct session *s, const struct packet *p,
                           struct outbound_queue_item *item);
-/* The copy was written with its sequence number. Notifies a sender of 0.1.0. */
+/* The copy was written with its sequence number. */
 void early_delivery_written(struct session *s, const struct outbound_queue_item *item);
 /* Requests the send mark of a copy that is written and stored, but not confirmed. */
 void early_delivery_mark(struct session *s, const struct early_delivery_copy *copy);

@@ -49,23 +49,6 @@ static Store__ItemStep *positions_add_step(struct arena *arena, Store__ItemsChan
     return entry->step;
 }
 
-/* Until all nodes know batches, each step is a command. */
-static void positions_propose(struct im_worker *w, Store__ItemsChange *change)
-{
-    const size_t count = w->has_level_3 ? 1 : change->n_batch;
-
-    for (size_t i = 0; i < count; i++) {
-        if (!w->has_level_3) {
-            change->n_batch = 0;
-            change->user = change->batch[i]->user;
-            change->steps = &change->batch[i]->step;
-            change->n_steps = 1;
-        }
-        im_commit(w, STORE_COMMAND(ITEMS_CHANGE, items_change, change), positions_answered,
-                  NULL);
-    }
-}
-
 void position_batch_flush(struct im_worker *w)
 {
     struct position_batch *b = &w->positions;
@@ -91,7 +74,7 @@ void position_batch_flush(struct im_worker *w)
         step->item = item->with;
         step->payload = (ProtobufCBinaryData){item->payload.size, UNCONST(item->payload.ptr)};
     }
-    positions_propose(w, &change);
+    im_commit(w, STORE_COMMAND(ITEMS_CHANGE, items_change, &change), positions_answered, NULL);
     wheel_cancel(loop_wheel(w->loop), &b->timer);
     arena_done(&b->arena);
     *b = (struct position_batch){0};

@@ -152,9 +152,8 @@ static bool receipt_relay_is_possible(const struct session *s, const struct pack
     const struct im_worker *w = s->worker;
     const struct span to = im_bare(p->to);
 
-    if (!p->is_receipt || p->class != PACKET_QUEUE || !w->has_level_3 || w->degraded.is_on ||
-        s->live.epoch == 0 || spool_send_is_required(w) || !im_is_local(w->im, to) ||
-        span_equal(to, s->live.bare))
+    if (!p->is_receipt || p->class != PACKET_QUEUE || w->degraded.is_on || s->live.epoch == 0 ||
+        spool_send_is_required(w) || !im_is_local(w->im, to) || span_equal(to, s->live.bare))
         return false;
     TAILQ_EACH (op, &s->ops, entry)
         if (op->kind != PENDING_OP_RECEIPT && span_equal(op->target, to))

@@ -290,19 +290,6 @@ void remote_domain_relay(struct im_worker *w, uint64_t peer, struct packet *p,
     actor_msg_send(w, n);
 }
 
-void remote_domain_row(struct im_worker *w, const Store__FeedRow *row)
-{
-    const struct remote_domain_place *place =
-        hashmap_find(&w->remote_places, routing_domain(span_text(row->user)));
-    if (row->kind != STORE__FEED_ROW__KIND__SUBSCRIPTION || !place || !place->here ||
-        remote_domain_node(w, place) != w->im->config.node_id)
-        return;
-    struct presence *asked = presence_of_row(row, span_text(row->user));
-    if (asked)
-        place->here->frontend->presence(place->here->arg, asked);
-    presence_unref(asked);
-}
-
 void remote_domain_introduce(struct im_worker *w, uint64_t node, struct span user,
                              struct span contact)
 {
@@ -418,10 +405,6 @@ void remote_domain_send_presence(struct remote_domain *g, struct presence *p)
     struct im_worker *w = g->worker;
     if (!w->is_open || w->is_closing)
         return;
-    if (presence_is_subscription(p) && im_is_local(w->im, p->to)) {
-        remote_input_subscription(&g->place->ops, p);
-        return;
-    }
     struct actor_msg *msg =
         actor_msg_new(p->kind == PRESENCE_PROBE ? ACTOR_MSG_PROBE : ACTOR_MSG_PRESENCE);
     actor_msg_add_user(msg, im_bare(p->to));

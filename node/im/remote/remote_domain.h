@@ -83,8 +83,6 @@ uint64_t remote_domain_where(const struct im_worker *w, struct span address);
 
 /* Handles an actor message from this node to a remote JID. */
 void remote_domain_take(struct im_worker *w, struct span to, const struct actor_msg *n);
-/* Handles a SUBSCRIPTION feed row for a component, which exists only below command level 4. */
-void remote_domain_row(struct im_worker *w, const Store__FeedRow *row);
 /* Sends a node's connection the presence of a user of this worker that the contact may see. */
 void remote_domain_introduce(struct im_worker *w, uint64_t node, struct span user,
                              struct span contact);

@@ -17,7 +17,6 @@
 #include "proto/rpc/rpc_message.h"
 #include "replication/raft/command.h"
 #include "replication/raft/proposal.h"
-#include "replication/read/read_cursor.h"
 #include "replication/replica.h"
 
 enum { REMOTE_INPUT_RETRY_MS = 200 };
@@ -28,7 +27,6 @@ struct remote_input {
     struct remote_input_queue *queue;
     struct span target;        /* bare recipient JID; points into the stanza */
     struct packet *packet;     /* a message for the log, or NULL */
-    struct presence *presence; /* a subscription stanza, or NULL */
     struct actor_msg *msg;     /* a transient stanza, or NULL */
     Store__PeerChange *change; /* a FEDERATION_RECEIVE, or NULL */
     struct span id;            /* of its stanza */
@@ -66,7 +64,6 @@ static void remote_input_free(struct remote_input *op)
     q->count--;
     order_barrier_forget(&op->barrier);
     packet_unref(op->packet);
-    presence_unref(op->presence);
     proposal_release(&op->proposal);
     arena_done(&op->arena);
     free(op);
@@ -87,26 +84,22 @@ static const char *remote_input_refusal(const struct proposal *p)
 static void remote_input_refuse(struct im_worker *w, const struct remote_input *op,
                                 const char *reason)
 {
-    const Peering__Subscription *asked =
-        op->change && op->change->item->body_case == PEERING__ITEM__BODY_SUBSCRIPTION
-            ? op->change->item->subscription
-            : NULL;
-
-    if (op->change && !asked) {
+    if (!op->change) {
+        delivery_bounce(w, op->packet, reason);
+        return;
+    }
+    if (op->change->item->body_case != PEERING__ITEM__BODY_SUBSCRIPTION) {
         if (op->proposal.rc == 0)
             op->refused(w, op->change->item, op->proposal.result);
         else
             remote_peer_bounce_item(w, op->change->item, reason);
         return;
     }
-    if (op->packet) {
-        delivery_bounce(w, op->packet, reason);
-        return;
-    }
+    const Peering__Subscription *asked = op->change->item->subscription;
     const struct presence fault = {.kind = PRESENCE_ERROR,
-                                   .from = asked ? span_text(asked->to) : op->presence->to,
-                                   .to = asked ? span_text(asked->from) : op->presence->from,
-                                   .id = asked ? op->id : op->presence->id,
+                                   .from = span_text(asked->to),
+                                   .to = span_text(asked->from),
+                                   .id = op->id,
                                    .reason = reason};
     struct actor_msg *n = actor_msg_new(ACTOR_MSG_PRESENCE);
     actor_msg_add_user(n, im_bare(fault.to));
@@ -258,16 +251,6 @@ void remote_input_message(struct remote_input_queue *q, struct packet *p)
     im_command_borrow_put(q->worker, p, &put);
     proposal_fill(&op->proposal, STORE_COMMAND(MESSAGE_PUT, message_put, &put));
     op->target = im_bare(op->packet->to);
-    remote_input_advance(q, op->target);
-}
-
-void remote_input_subscription(struct remote_input_queue *q, const struct presence *p)
-{
-    struct remote_input *op = remote_input_new(q);
-    READ_OWNED Store__Command *command = im_command_subscribe(q->worker, im_bare(p->from), p);
-    op->presence = presence_new(p);
-    proposal_fill(&op->proposal, command);
-    op->target = im_bare(op->presence->to);
     remote_input_advance(q, op->target);
 }
 

@@ -19,7 +19,6 @@ struct remote_input;
 struct im_worker;
 struct actor_msg;
 struct packet;
-struct presence;
 
 /* Initialize `worker` and the callbacks. The queue must outlive its proposals in flight; the
  * worker waits for them. */
@@ -36,11 +35,9 @@ struct remote_input_queue {
     void *arg;
 };
 
-/* Queues a message for a local user that goes through the log: a transient one for the
- * compliance record, or below command level 4 a persistent one. It bounces if it is refused. */
+/* Queues a message for a local user that goes through the log, such as a transient one for the
+ * compliance record. It bounces if it is refused. */
 void remote_input_message(struct remote_input_queue *q, struct packet *p);
-/* Queues a subscription stanza for a local user, below command level 4. */
-void remote_input_subscription(struct remote_input_queue *q, const struct presence *p);
 /* Queues a transient stanza. Takes ownership of n. */
 void remote_input_live(struct remote_input_queue *q, struct actor_msg *n);
 

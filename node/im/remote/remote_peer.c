@@ -16,9 +16,7 @@
 #include "node/im/presence/presentity.h"
 #include "node/im/presence/temporary_presence.h"
 #include "node/im/remote/remote_domain.h"
-#include "node/im/stream/session_output.h"
 #include "replication/read/read_peer.h"
-#include "replication/read/read_wall.h"
 
 /* An available remote resource that a local user was shown. */
 struct remote_shown {
@@ -375,30 +373,11 @@ void remote_peer_watch(struct im_worker *w, uint64_t outage_ms)
 
 /* ---- Frames ----------------------------------------------------------------------------- */
 
-/* A message of a federated room, before level 2. It takes the path of the room's presence, so
- * that neither overtakes the other. */
-static void remote_peer_room_message(struct im_worker *w, const Peering__Stanza *stanza)
-{
-    const struct span to = span_text(stanza->to);
-    struct user *u = user_find(w, im_bare(to));
-    const struct live_session *l = u ? user_live(u, im_resource(to)) : NULL;
-
-    if (!l || !l->session ||
-        user_session_blocks(u, l, READ_PRIVACY_MESSAGE, span_text(stanza->from)) ||
-        read_wall_separates(im_view(w->im), to, span_text(stanza->from)))
-        return;
-    struct packet *p = remote_peer_packet_of(stanza, 0);
-    session_output_packet(l->session, p, PACKET_WRAP_NONE, false, false);
-    packet_unref(p);
-}
-
 static void remote_peer_item(struct im_worker *w, struct remote_peer *peer,
                              const Peering__Item *item)
 {
-    if (item->body_case == PEERING__ITEM__BODY_STANZA) {
-        remote_peer_room_message(w, item->stanza);
+    if (item->body_case == PEERING__ITEM__BODY_STANZA) /* 0.6.0: groupchat for no session */
         return;
-    }
     const bool is_event = item->body_case == PEERING__ITEM__BODY_EVENT;
     char *const *recipients = is_event ? item->event->to : item->presence->to;
     const size_t count = is_event ? item->event->n_to : item->presence->n_to;

@@ -12,15 +12,11 @@
 #include "node/im/core/user.h"
 #include "node/im/presence/availability.h"
 #include "node/im/remote/remote_domain.h"
-#include "replication/raft/level.h"
-#include "replication/read/read_node.h"
 
 bool remote_presence_queues_rooms(const struct im *im, struct span address)
 {
-    if (im_realm(im, address) == ROUTING_COMPONENT)
-        return read_node_has_level(im_view(im), LEVEL_COMPONENT_ROOMS);
-    return im_peer_of(im, address) == ROUTING_FEDERATION &&
-           read_node_has_level(im_view(im), LEVEL_FEDERATED_ROOMS);
+    return im_realm(im, address) == ROUTING_COMPONENT ||
+           im_peer_of(im, address) == ROUTING_FEDERATION;
 }
 
 bool remote_presence_is_queued(const struct im_worker *w, struct span to)

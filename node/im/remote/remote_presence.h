@@ -23,8 +23,8 @@ struct user;
 /* per user; no unavailable presence is generated for the excess */
 enum { REMOTE_PRESENCE_SEEN_MAX = 5000 };
 
-/* Whether the address is federated or a component's, and all nodes can put the traffic of its
- * server's rooms into the log. Any thread. */
+/* Whether the address is federated or a component's, so that the traffic of its server's rooms
+ * goes through the log. Any thread. */
 bool remote_presence_queues_rooms(const struct im *im, struct span address);
 
 /* Whether directed presence may be for an occupant of a federated room, and so goes through the

@@ -282,7 +282,7 @@ static void room_status_refresh_one(struct session *s, const struct occupancy *a
 
 void room_status_refresh(struct session *s, struct span room)
 {
-    if (!s->worker->has_level_3 || s->is_ending)
+    if (s->is_ending)
         return;
     for (const struct occupancy *at = s->occupancies; at; at = at->next_entered)
         if (span_is_none(room) || span_is(room, at->room->name))
@@ -415,9 +415,8 @@ bool room_status_set(struct session *s, uint64_t n, struct span room, struct spa
     READ_OWNED Store__RoomOccupantRow *own = NULL;
     struct im_worker *w = s->worker;
 
-    if (!w->has_level_3 || body.size > ROOM_STATUS_SIZE_MAX ||
-        room_status_is_unsettled(s, room) || read_room(im_view(w->im), room, &row) < 1 ||
-        row->host_peer)
+    if (body.size > ROOM_STATUS_SIZE_MAX || room_status_is_unsettled(s, room) ||
+        read_room(im_view(w->im), room, &row) < 1 || row->host_peer)
         return false;
     if (row->n_mirrors > 0) { /* only an unchanged one stays out of the log */
         if (read_room_occupant(im_view(w->im), room, session_info_id(s), &own) < 1)
@@ -442,8 +441,7 @@ bool room_status_send(struct session *s, uint64_t n, struct packet *p, bool is_s
     const struct occupancy *at = occupancy_find(s, p->room);
 
     /* The log refuses what is not allowed. */
-    if (!w->has_level_3 || !at || at->role < STORE__ROOM_ROLE__ROLE_PARTICIPANT ||
-        !w->settings.has_messages ||
+    if (!at || at->role < STORE__ROOM_ROLE__ROLE_PARTICIPANT || !w->settings.has_messages ||
         user_session_blocks(s->user, &s->live, READ_PRIVACY_OTHER, p->to) ||
         room_status_is_unsettled(s, p->room) || read_room(im_view(w->im), p->room, &row) < 1)
         return false;

@@ -83,7 +83,7 @@ void rooms_enter(struct session *s, uint64_t n, const struct rooms_entry *entry,
     enter->password = im_command_text(entry->password);
     enter->body = im_command_bytes(entry->body);
     enter->is_joining = entry->is_joining;
-    enter->is_update = at && !entry->is_joining && s->knows_muc && s->worker->has_level_3;
+    enter->is_update = at && !entry->is_joining && s->knows_muc;
     enter->may_create =
         settings->rooms_create == CLUSTER_SETTINGS_CREATE_ALL && !entry->is_existing;
     enter->secret = rooms_secret();

@@ -4,8 +4,7 @@
  * mailbox, and then through every worker's mailbox and change feed.
  *
  * A node that is LOAD_PROBE_LIMIT_MS slower than the first is not awaited until it answers in
- * time again. So a node that hangs, or an earlier release that ignores probes, does not slow
- * the others.
+ * time again. So a node that hangs does not slow the others.
  *
  * Threads: the owning worker, which has one probe at a time. */
 #pragma once

@@ -21,11 +21,9 @@
 #include "node/im/stream/session_input.h"
 #include "node/im/stream/session_output.h"
 #include "node/im/sync/live_send.h"
-#include "replication/raft/level.h"
 #include "replication/read/read_compliance.h"
 #include "replication/read/read_conversation.h"
 #include "replication/read/read_identity.h"
-#include "replication/read/read_node.h"
 #include "replication/replica.h"
 
 /* ---- Lifecycle -------------------------------------------------------------------------- */
@@ -253,15 +251,12 @@ void session_grant_upload(struct session *s, uint64_t n, const struct session_up
     grant->user = im_command_text(s->live.bare);
     grant->size = upload->size;
     grant->day_max = upload->day_max;
-    if (read_node_has_level(im_view(s->worker->im), LEVEL_COMPLIANCE)) {
-        grant->file = mem_zeroed(1, sizeof(*grant->file));
-        store__compliance_file__init(grant->file);
-        grant->file->id = im_command_text(upload->id);
-        grant->file->name = im_command_text(upload->name);
-        grant->file->type = im_command_text(upload->type);
-    }
-    if (read_node_has_level(im_view(s->worker->im), LEVEL_ACCOUNT_IDS))
-        grant->keep_days = upload->keep_days;
+    grant->file = mem_zeroed(1, sizeof(*grant->file));
+    store__compliance_file__init(grant->file);
+    grant->file->id = im_command_text(upload->id);
+    grant->file->name = im_command_text(upload->name);
+    grant->file->type = im_command_text(upload->type);
+    grant->keep_days = upload->keep_days;
     Store__Command *command = session_command(STORE__COMMAND__BODY_UPLOAD_GRANT);
     command->upload_grant = grant;
     session_input_command(s, n, command, ticket, done);
@@ -437,7 +432,7 @@ size_t session_unacked(const struct session *s)
 bool session_needs_ack(const struct session *s)
 {
     /* Unacknowledged bytes count against the limit for a slow reader. */
-    return !s->worker->has_late_acks || s->urgent_seq > s->outbound.acked_seq ||
+    return s->urgent_seq > s->outbound.acked_seq ||
            s->outbound.other_size > s->worker->settings.unread_max / 8;
 }
 

@@ -141,7 +141,7 @@ struct session_block_change {
     const struct span *add, *remove;
     size_t add_count, remove_count;
     bool remove_all;
-    const Store__PrivacyChange *privacy; /* in place of the above, from level 3 */
+    const Store__PrivacyChange *privacy; /* in place of the above */
 };
 void session_block(struct session *s, uint64_t n, const struct session_block_change *change,
                    struct span ticket, session_done_fn done);

@@ -9,10 +9,8 @@
 #include "node/im/core/im_worker.h"
 #include "node/im/core/packet.h"
 #include "node/im/spool/spool.h"
-#include "replication/raft/level.h"
 #include "replication/read/read.h"
 #include "replication/read/read_identity.h"
-#include "replication/read/read_node.h"
 #include "replication/read/read_privacy.h"
 
 struct spool_send {
@@ -93,10 +91,8 @@ void spool_send_message(struct im_worker *w, const struct packet *p,
     request->spooled.was_proposed = options.was_proposed;
     request->spooled.may_be_resent = options.may_be_resent;
     const struct statedb_view *view = im_view(w->im);
-    if (read_node_has_level(view, LEVEL_ACCOUNT_IDS)) {
-        (void)read_identity(view, p->from, &send->arena, &request->spooled.from_account);
-        (void)read_identity_of_holder(view, p->to, &send->arena, &request->spooled.to_account);
-    }
+    (void)read_identity(view, p->from, &send->arena, &request->spooled.from_account);
+    (void)read_identity_of_holder(view, p->to, &send->arena, &request->spooled.to_account);
     request->size_max = w->settings.spool_size_max;
     request->has_no_copy = options.has_no_copy;
     request->home = w->loop;

@@ -175,8 +175,7 @@ static bool hold_queue_should_reserve(const struct pending_op *op, bool is_far)
 {
     const struct session *s = op->session;
     const struct im_worker *w = s->worker;
-    return w->has_level_2 &&
-           (is_far ? w->uncommitted_count <= HOLD_QUEUE_FAR_MAX : w->uncommitted_count == 1) &&
+    return (is_far ? w->uncommitted_count <= HOLD_QUEUE_FAR_MAX : w->uncommitted_count == 1) &&
            !w->degraded.is_on && s->live.epoch && s->inbound.flight_count == 0 &&
            s->spool_sequence == 0 && !pending_op_is_transient(op) &&
            span_is_none(op->packet->room) && !span_equal(op->target, s->live.bare) &&

@@ -109,8 +109,7 @@ static void progress_take_rows(struct session *s, struct progress_part *part, si
  * duplicate. */
 static bool progress_may_mirror(const struct session *s)
 {
-    return s->worker->has_level_2 && s->live.epoch && s->spool_sequence == 0 &&
-           s->inbound.proposed_n <= s->safe_applied;
+    return s->live.epoch && s->spool_sequence == 0 && s->inbound.proposed_n <= s->safe_applied;
 }
 
 void progress_transient(struct session *s, uint64_t n)
@@ -206,8 +205,7 @@ static bool progress_take(struct session *s, struct progress_part *part)
         return false;
     /* A count that nobody awaits only limits what the client resends. The mirrors do for that.
      */
-    if (!has_more && s->worker->has_level_3 && !s->is_safe_due && !progress_is_wanted(s) &&
-        progress_can_send_safe(s)) {
+    if (!has_more && !s->is_safe_due && !progress_is_wanted(s) && progress_can_send_safe(s)) {
         live_send_safe(s);
         return false;
     }

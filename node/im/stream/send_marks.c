@@ -280,7 +280,7 @@ static bool send_marks_may_mirror(struct session *s, const struct outbound_queue
     const struct live_session *l = &s->live;
     const struct packet *p = item->packet;
     return p && p->room.size && p->kind == PACKET_GROUPCHAT && !item->bounce &&
-           span_equal(p->to, p->room) && w->has_level_3 && l->epoch && !w->degraded.is_on &&
+           span_equal(p->to, p->room) && l->epoch && !w->degraded.is_on &&
            w->peer_count == w->other_node_count && !w->marks.is_slow &&
            (l->mark_count == 0 || l->mark_seqs[l->mark_count - 1] < item->seq) &&
            !send_marks_has_push_device(s);

@@ -31,7 +31,6 @@
 #include "node/im/sync/session_mirror.h"
 #include "replication/apply/user/apply_item.h"
 #include "replication/commit_interest.h"
-#include "replication/raft/level.h"
 #include "replication/read/read.h"
 #include "replication/read/read_conversation.h"
 #include "replication/read/read_feed.h"
@@ -73,20 +72,16 @@ void feed_load_settings(struct im_worker *w)
 void feed_load_nodes(struct im_worker *w)
 {
     const struct im_config *config = &w->im->config;
-    uint32_t count = 0, level = 0;
+    uint32_t count = 0;
     int rc = 0;
     if (config->post)
         READ_EACH (read_node_table, it, im_view(w->im), &rc)
             count += !it.row->is_removed && it.row->role == STORE__NODE_ROLE__NODE_FULL &&
                      it.row->node_id != config->node_id;
-    if (rc < 0 || read_node_level(im_view(w->im), &level) < 0)
+    if (rc < 0)
         return; /* until feed_reread() */
     w->other_node_count = count;
     w->is_alone = count == 0;
-    w->has_spool = config->spool && level >= LEVEL_SPOOL;
-    w->has_level_2 = level >= LEVEL_SAFE_COUNTS;
-    w->has_level_3 = level >= LEVEL_TRANSIENT_MARKS;
-    w->has_late_acks = level >= LEVEL_LATE_ACKS;
     if (config->nodes_changed)
         config->nodes_changed(config->arg);
 }
@@ -432,10 +427,8 @@ static bool feed_row(uint64_t index, const Store__FeedRow *row,
     }
     if ((row->kind == STORE__FEED_ROW__KIND__MESSAGE ||
          row->kind == STORE__FEED_ROW__KIND__SUBSCRIPTION) &&
-        !im_is_local(w->im, span_text(row->user))) {
-        remote_domain_row(w, row);
+        !im_is_local(w->im, span_text(row->user)))
         return true;
-    }
     if (row->kind != STORE__FEED_ROW__KIND__MESSAGE)
         presentity_feed_row(w, row);
     struct user *u = user_find(w, span_text(row->user));

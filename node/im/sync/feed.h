@@ -32,7 +32,7 @@ int feed_open(struct feed *f, struct im_worker *w);
 void feed_close(struct feed *f);
 
 /* Reload what the worker caches from the store: the cluster settings; and from the node table
- * is_alone and the command level. The feed does so when those rows change. */
+ * is_alone. The feed does so when those rows change. */
 void feed_load_settings(struct im_worker *w);
 void feed_load_nodes(struct im_worker *w);
 

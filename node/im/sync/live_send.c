@@ -259,7 +259,7 @@ static struct live_send_post *live_send_batch(struct live_send *o, uint64_t to, 
 }
 
 /* Adds a note to the open batch, which it returns, and frees the note. NULL: the note is too
- * large and was dropped; a node of an earlier release may have accepted such a stanza. */
+ * large and was dropped. */
 static struct live_send_post *live_send_add(struct im_worker *w, uint64_t to, bool wants_all,
                                             struct strbuf *note)
 {
@@ -444,14 +444,6 @@ void live_send_bounce(struct im_worker *w, const struct live_session *to,
 {
     struct strbuf note = {0};
     live_session_pack_bounce(to, p, reason, &note);
-    (void)live_send_add(w, to->node_id, false, &note);
-}
-
-void live_send_taken(struct im_worker *w, const struct live_session *to, uint64_t n,
-                     const struct send_marks_mark *by)
-{
-    struct strbuf note = {0};
-    live_session_pack_taken(to, n, by, &note);
     (void)live_send_add(w, to->node_id, false, &note);
 }
 

@@ -100,9 +100,6 @@ int live_send_packet(struct im_worker *w, const struct live_session *to, const s
 /* Sends a bounce to a session on another node. */
 void live_send_bounce(struct im_worker *w, const struct live_session *to,
                       const struct packet *p, const char *reason);
-/* Notifies a session on another node which session was sent the early copy of its stanza n. */
-void live_send_taken(struct im_worker *w, const struct live_session *to, uint64_t n,
-                     const struct send_marks_mark *by);
 /* Asks a session on another node, one of `count`, to reserve a number for a message
  * (send_marks.h); and answers the node that asked. */
 void live_send_reserve(struct im_worker *w, const struct live_session *to,

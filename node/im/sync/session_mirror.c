@@ -332,7 +332,6 @@ static void session_mirror_deliver(struct im_worker *w, const Live__Packet *m,
     if (!m->stanza || m->wrap > PACKET_WRAP_CARBON_RECEIVED)
         return;
     struct packet *p = packet_of_row(m->stanza, 0);
-    p->former_n = m->former_n;
     p->bound_index = m->bound_index;
     p->spool_node = m->spool_node;
     p->spool_sequence = m->spool_sequence;
@@ -364,14 +363,6 @@ static void session_mirror_bounce(struct im_worker *w, const Live__Bounce *m)
     else
         answer_route_receive(w, id, (struct answer_route){.packet = p, .reason = reason});
     packet_unref(p);
-}
-
-void session_mirror_taken(struct im_worker *w, struct span session_id, uint64_t n,
-                          const struct send_marks_mark *by)
-{
-    const struct live_session *l = hashmap_find(&w->mirrors, session_id);
-    if (l)
-        live_send_taken(w, l, n, by);
 }
 
 static void session_mirror_receive_taken(struct im_worker *w, struct span user,

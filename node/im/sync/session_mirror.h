@@ -30,11 +30,6 @@ void session_mirror_end_user(struct user *u);
  * session there takes its JID. The local session has no presence afterwards. */
 void session_mirror_keep(struct session *s, bool is_replaced);
 
-/* Notifies the sending session, on any node, that the early copy of its stanza n was sent to a
- * recipient session. */
-void session_mirror_taken(struct im_worker *w, struct span session_id, uint64_t n,
-                          const struct send_marks_mark *by);
-
 /* Removes the mirror of a session that resumes here. The caller owns it; NULL if none. */
 struct live_session *session_mirror_take(struct im_worker *w, struct span session_id);
 

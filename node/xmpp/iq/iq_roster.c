@@ -58,9 +58,7 @@ static void roster_get(struct xmpp_iq *iq, const struct xml_node *payload)
     const struct statedb_view *view = xmpp_iq_view(iq);
     const struct span user = iq->requester;
     const struct span known_text = roster_stanza_version(payload);
-    const enum cluster_settings_visibility mode = /* saves reading the node table */
-        iq->worker->has_level_2 ? directory_profile_visibility(view)
-                                : directory_profile_roster_mode(view);
+    const enum cluster_settings_visibility mode = directory_profile_visibility(view);
     CLEANUP(strbuf_done) struct strbuf version = {0};
     uint64_t known = 0, index = 0;
     READ_OWNED Store__UserRow *row = NULL;
@@ -114,7 +112,7 @@ static bool roster_is_supplied_name(const struct xmpp_iq *iq,
     (void)read_roster_item(view, iq->requester, item->jid, &row);
     return item->name.size > 0 &&
            span_equal(item->name,
-                      directory_profile_item_name(view, directory_profile_roster_mode(view),
+                      directory_profile_item_name(view, directory_profile_visibility(view),
                                                   iq->requester, item->jid, row, iq->arena));
 }
 

@@ -350,9 +350,9 @@ static void held_presence_is_not_sent_to_a_blocked_contact(void **state)
     assert_int_equal(imclient_times(&t->b3, "P " ALICE "/x available 5"), 0);
 }
 
-/* ---- Early copies from release 0.1.0 ----------------------------------------------------- */
+/* ---- Copies that race with the log ------------------------------------------------------- */
 
-/* Builds the note with which a node of 0.1.0 sends an early copy of Alice's next message. */
+/* Builds the note with which N1's spool sends an early copy of Alice's next message. */
 static void make_copy(struct test *t, struct strbuf *ret_note)
 {
     const struct live_session *from = &t->a.session->live;
@@ -362,14 +362,16 @@ static void make_copy(struct test *t, struct strbuf *ret_note)
                                   .id = SPAN("m"),
                                   .body = SPAN("m"),
                                   .n = t->a.session->inbound.last_n + 1,
-                                  .bound_index = from->bound_index};
+                                  .bound_index = from->bound_index,
+                                  .spool_node = t->c.nodes[N1].node_id,
+                                  .spool_sequence = 1};
     struct packet *copy = packet_new(&fields);
     memcpy(copy->sender_id, from->id, PACKET_SENDER_SIZE);
     live_session_pack_packet(&t->b.session->live, copy, PACKET_WRAP_NONE, 0, ret_note);
     packet_unref(copy);
 }
 
-static void a_copy_without_a_spool_arrives_once(void **state)
+static void a_copy_that_precedes_the_log_arrives_once(void **state)
 {
     struct test *t = *state;
     CLEANUP(strbuf_done) struct strbuf note = {0};
@@ -443,7 +445,7 @@ int main(void)
         CASE(held_presence_is_sent_after_a_takeover),
         CASE(held_presence_is_not_sent_after_a_newer_one),
         CASE(held_presence_is_not_sent_to_a_blocked_contact),
-        CASE(a_copy_without_a_spool_arrives_once),
+        CASE(a_copy_that_precedes_the_log_arrives_once),
         CASE(a_late_copy_is_dropped),
         CASE(a_copy_of_an_ended_session_is_dropped),
     };

@@ -307,15 +307,6 @@ static void a_blocked_sender_gets_the_usual_error(void **state)
     assert_int_equal(imclient_times(&t->a, FROM_BOB "receipt"), 0);
 }
 
-static void receipts_are_committed_during_an_upgrade(void **state)
-{
-    struct test *t = *state;
-    gather(t);
-    relay(t, ALICE, "receipt");
-    imclient_await(&t->a, FROM_BOB "receipt");
-    assert_int_equal(last_committed(&t->b), 2);
-}
-
 #define CASE(name) cmocka_unit_test_setup_teardown(name, imcluster_setup, imcluster_teardown)
 
 int main(void)
@@ -336,8 +327,6 @@ int main(void)
         CASE(a_lost_receipt_takes_a_confirmed_one_to_the_log),
         CASE(a_node_that_lacks_earlier_entries_delivers_nothing),
         CASE(a_blocked_sender_gets_the_usual_error),
-        cmocka_unit_test_setup_teardown(receipts_are_committed_during_an_upgrade,
-                                        imcluster_setup_upgrading, imcluster_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -192,28 +192,6 @@ static void a_moved_session_does_not_appear_unavailable(void **state)
     assert_int_equal(imclient_times(&t->a, "P " BOB "/y unavailable"), 0);
 }
 
-/* With a node of an older version in the cluster, h comes only from the log. The client then
- * resends presence that its contacts already have. */
-static void resent_presence_is_not_broadcast_again(void **state)
-{
-    struct test *t = *state;
-    imcluster_sign_in(&t->c, &t->a, N1, "alice", "x");
-    imcluster_sign_in(&t->c, &t->b, N2, "bob", "y");
-    IMWORLD_UNTIL(&t->c.nodes[N1], t->b.safe == 1);
-    imclient_show(&t->b, PRESENCE_AVAILABLE, 5, NULL);
-    imclient_show(&t->b, PRESENCE_AVAILABLE, 7, NULL);
-    imclient_await(&t->a, "P " BOB "/y available 7");
-    imcluster_kill(&t->c, N2);
-    imclient_resume(&t->b2, &t->c.nodes[N3], &t->b, 0);
-    assert_int_equal(t->b2.resumed_h, 1);
-    imclient_show(&t->b2, PRESENCE_AVAILABLE, 5, NULL);
-    imclient_show(&t->b2, PRESENCE_AVAILABLE, 7, NULL);
-    imclient_show(&t->b2, PRESENCE_AVAILABLE, 8, NULL);
-    imclient_await(&t->a, "P " BOB "/y available 8");
-    assert_int_equal(imclient_times(&t->a, "P " BOB "/y available 5"), 1);
-    assert_int_equal(imclient_times(&t->a, "P " BOB "/y available 7"), 1);
-}
-
 /* h covers the refused message, so the client will not resend it. The new node must still
  * deliver the error. */
 static void a_stanza_error_survives_a_node_failure(void **state)
@@ -543,8 +521,6 @@ int main(void)
                                         imcluster_teardown),
         cmocka_unit_test_setup_teardown(a_moved_session_does_not_appear_unavailable,
                                         imcluster_setup, imcluster_teardown),
-        cmocka_unit_test_setup_teardown(resent_presence_is_not_broadcast_again,
-                                        imcluster_setup_upgrading, imcluster_teardown),
         cmocka_unit_test_setup_teardown(a_stanza_error_survives_a_node_failure, imcluster_setup,
                                         imcluster_teardown),
         cmocka_unit_test_setup_teardown(a_third_node_supplies_the_last_presence,

@@ -81,15 +81,6 @@ static void a_node_without_the_mirror_needs_the_log(void **state)
     assert_int_equal(stored_h(t, &t->b), 3);
 }
 
-static void an_older_node_needs_the_log(void **state)
-{
-    struct test *t = *state;
-    show_twice(t);
-    session_request_ack(t->b.session);
-    IMWORLD_UNTIL(&t->c.nodes[N1], t->b.safe == 2);
-    assert_int_equal(stored_h(t, &t->b), 2);
-}
-
 /* Bob has received an ack whose count is stored only in the session mirrors. His node fails,
  * and a new login on the third node replaces the session. */
 static void an_ended_session_keeps_its_acknowledged_count(void **state)
@@ -147,8 +138,6 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_stopping_node_repeats_a_refused_update,
                                         imcluster_setup, imcluster_teardown),
         cmocka_unit_test_setup_teardown(a_full_disk_does_not_block_a_stop, imcluster_setup,
-                                        imcluster_teardown),
-        cmocka_unit_test_setup_teardown(an_older_node_needs_the_log, imcluster_setup_upgrading,
                                         imcluster_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

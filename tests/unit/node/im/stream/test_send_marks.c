@@ -55,11 +55,6 @@ static void one_entry_on_one_node(void **state)
     assert_int_equal(entries_for_a_message(*state, N1), 1);
 }
 
-static void two_entries_with_an_older_node(void **state)
-{
-    assert_int_equal(entries_for_a_message(*state, N2), 2);
-}
-
 static void a_received_message_is_not_repeated_after_two_takeovers(void **state)
 {
     struct test *t = *state;
@@ -217,8 +212,6 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         CASE(one_entry_on_one_node),
-        cmocka_unit_test_setup_teardown(two_entries_with_an_older_node,
-                                        imcluster_setup_upgrading, imcluster_teardown),
         CASE(a_received_message_is_not_repeated_after_two_takeovers),
         CASE(a_message_sent_during_a_takeover_arrives_once),
         CASE(another_stanza_cancels_the_reservation),

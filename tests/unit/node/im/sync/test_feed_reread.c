@@ -48,10 +48,10 @@ static void the_worker_keeps_what_it_knew_of_the_nodes(void **state)
 {
     struct im_worker *w = ((struct test *)*state)->a.session->worker;
     const size_t count = w->other_node_count;
-    assert_true(w->has_late_acks);
+    assert_int_equal(count, IMCLUSTER_NODES - 1);
     FAILING_READS_EACH (nth) {
         feed_load_nodes(w);
-        assert_true(w->has_late_acks && w->other_node_count == count);
+        assert_int_equal(w->other_node_count, count);
     }
 }
 

@@ -197,10 +197,9 @@ static void an_ack_is_requested_after_many_stanzas(void **state)
 }
 
 /* Bob sends alice presence, which is the only stanza that she has not acknowledged. */
-static void receive_presence(bool has_late_acks)
+static void receive_presence(void)
 {
     xmppclient_sign_in(&b, &world, "bob", "y");
-    im_worker_of(world.im, SPAN(ALICE))->has_late_acks = has_late_acks;
     enable();
     ping(1);
     xmppclient_send(&a, "<a " SM " h='1'/>");
@@ -213,7 +212,7 @@ static void the_request_after_presence_is_late(void **state)
 {
     (void)state;
     const uint64_t start_ms = now_ms();
-    receive_presence(true);
+    receive_presence();
     const uint64_t written_ms = now_ms();
     lacks_before(start_ms + SESSION_ACK_DELAY_MS - XMPP_SM_ASK_MS - XMPP_SM_JITTER_MS, ASK);
     pass(written_ms + SESSION_ACK_DELAY_MS - XMPP_SM_ASK_MS - now_ms());
@@ -226,7 +225,7 @@ static void the_request_after_presence_is_late(void **state)
 static void the_request_after_much_presence_is_not_late(void **state)
 {
     (void)state;
-    receive_presence(true);
+    receive_presence();
     for (unsigned i = 0; i < 2 * XMPP_SM_ASK_COUNT; i++) {
         xmppclient_send(&b, "<presence to='" ALICE "/x'/>");
         xmppclient_wants(&a, "<presence ");
@@ -237,20 +236,11 @@ static void the_request_after_much_presence_is_not_late(void **state)
     xmppclient_wants(&a, ASK);
 }
 
-/* An older node's takeover would not repeat enough presence. */
-static void the_request_is_not_late_during_an_upgrade(void **state)
-{
-    (void)state;
-    receive_presence(false);
-    pass(XMPP_SM_ASK_MS);
-    xmppclient_wants(&a, ASK);
-}
-
 /* A dead connection is noticed as soon as without that presence. */
 static void a_message_does_not_wait_for_the_late_request(void **state)
 {
     (void)state;
-    receive_presence(true);
+    receive_presence();
     xmppclient_send(&b, "<message type='chat' to='" ALICE "/x'><body>m</body></message>");
     xmppclient_wants(&a, "<body>m</body>");
     pass(XMPP_SM_ASK_MS);
@@ -504,7 +494,6 @@ int main(void)
         ROW(an_ack_is_requested_after_many_stanzas),
         ROW(the_request_after_presence_is_late),
         ROW(the_request_after_much_presence_is_not_late),
-        ROW(the_request_is_not_late_during_an_upgrade),
         ROW(a_message_does_not_wait_for_the_late_request),
         ROW(an_ack_is_requested_when_the_window_reopens),
         ROW(a_missing_ack_detaches_the_session),
