@@ -17,10 +17,7 @@
 #include "replication/state/statedb_dir.h"
 #include "replication/state/statedb_disk.h"
 
-enum {
-    WRITER_BUSY_MS = 20,      /* retry interval while the state writer is busy */
-    HASH_JOB_SIZE = 16 << 20, /* bytes hashed before other jobs of the pool get a turn */
-};
+enum { WRITER_BUSY_MS = 20 }; /* retry interval while the state writer is busy */
 
 enum checkpoint_source_stage {
     CHECKPOINT_SOURCE_WAITING, /* for the state writer */
@@ -35,7 +32,7 @@ struct checkpoint_source_files {
     struct pool_job job; /* lists the files, later removes them */
     struct checkpoint_source *source;
     enum checkpoint_source_stage stage;
-    bool is_hashed, is_private; /* is_private: see copy_to */
+    bool is_private; /* see copy_to */
     bool is_for_witness, wants_tail;
     uint64_t index, node_id;
     struct strbuf path;
@@ -49,7 +46,6 @@ struct checkpoint_source_files {
     struct strbuf reference;
     struct checkpoint_tail tail;
     Store__Checkpoint *checkpoint;
-    size_t hashed_count;
     struct checkpoint_reader *reader;
     uint64_t id, reference_id;
     int rc;
@@ -89,9 +85,7 @@ void checkpoint_source_answer(struct checkpoint_source_request *q, int rc)
 static void answer_manifest(const struct checkpoint_source_files *f,
                             struct checkpoint_source_request *q)
 {
-    const bool is_reference =
-        !f->is_private && (q->form == CHECKPOINT_SOURCE_REFERENCE ||
-                           (q->size_max > 0 && f->manifest.size > q->size_max));
+    const bool is_reference = !f->is_private && q->form == CHECKPOINT_SOURCE_REFERENCE;
     strbuf_add(&q->bytes, strbuf_span(is_reference ? &f->reference : &f->manifest));
     q->checkpoint_index = f->index;
     q->tail_level = f->tail.level;
@@ -192,24 +186,12 @@ static int make_manifest(struct checkpoint_source_files *f)
     return rc < 0 ? rc : checkpoint_parse(strbuf_span(&f->manifest), &f->checkpoint);
 }
 
-/* Runs repeatedly until there is a reader or an error. */
 static void describe_files(struct pool_job *job)
 {
     struct checkpoint_source_files *f = CONTAINER_OF(job, struct checkpoint_source_files, job);
-    f->rc = f->checkpoint ? 0 : make_manifest(f);
-    for (uint64_t size = 0;
-         f->rc == 0 && f->is_hashed && f->hashed_count < f->checkpoint->n_files;) {
-        Store__CheckpointFile *file = f->checkpoint->files[f->hashed_count];
-        if (size >= HASH_JOB_SIZE)
-            return;
-        f->rc = checkpoint_hash_file(f->path.data, file);
-        f->hashed_count++;
-        size += file->size;
-    }
+    f->rc = make_manifest(f);
     if (f->rc < 0)
         return;
-    if (f->is_hashed)
-        checkpoint_format(f->checkpoint, &f->manifest);
     const struct span manifest = strbuf_span(&f->manifest);
     checkpoint_reference(manifest, checkpoint_size(f->checkpoint), &f->reference);
     f->id = checkpoint_id(manifest);
@@ -317,7 +299,6 @@ static struct checkpoint_source_files *add_files(struct checkpoint_source *d,
     struct checkpoint_source_files *f = *place = mem_zeroed(1, sizeof(*f));
     f->source = d;
     f->node_id = d->config.node_id;
-    f->is_hashed = q->form == CHECKPOINT_SOURCE_HASHED;
     f->is_for_witness = q->is_for_witness;
     f->wants_tail = q->wants_tail;
     f->is_private = q->copy_to != NULL;
@@ -334,21 +315,18 @@ static struct checkpoint_source_files *add_files(struct checkpoint_source *d,
 /* ---- Requests ---------------------------------------------------------------------------- */
 
 /* A new reader gets the current state, because only the log after that is sure to be retained
- * for it. A hashed checkpoint is reused as long as it is acceptable: it is expensive, and an
- * old release resumes only the same one. One with a tail is never shared. */
+ * for it. One with a tail is never shared. */
 static struct checkpoint_source_files *find_usable(const struct checkpoint_source *d,
                                                    const struct checkpoint_source_request *q,
                                                    uint64_t applied)
 {
-    const bool is_hashed = q->form == CHECKPOINT_SOURCE_HASHED;
     for (size_t i = 0; i < CHECKPOINT_SOURCE_COUNT_MAX && !q->copy_to && !q->wants_tail; i++) {
         struct checkpoint_source_files *f = d->all[i];
         if (f && f->stage == CHECKPOINT_SOURCE_READY && checkpoint_reader_is_damaged(f->reader))
             continue;
         if (f && f->stage != CHECKPOINT_SOURCE_UNUSED && !f->is_private && !f->wants_tail &&
-            f->is_hashed == is_hashed && f->is_for_witness == q->is_for_witness &&
-            (f->stage == CHECKPOINT_SOURCE_WAITING ||
-             f->index >= (is_hashed ? q->index : applied)))
+            f->is_for_witness == q->is_for_witness &&
+            (f->stage == CHECKPOINT_SOURCE_WAITING || f->index >= applied))
             return f;
     }
     return NULL;

@@ -37,9 +37,6 @@ enum {
 enum checkpoint_source_form {
     CHECKPOINT_SOURCE_MANIFEST,
     CHECKPOINT_SOURCE_REFERENCE,
-    /* A hashed manifest, for old releases: all files are read first. It is a reference instead
-     * if it would exceed size_max. */
-    CHECKPOINT_SOURCE_HASHED,
 };
 
 /* A request, embedded by the caller. Like a proposal, it returns with its answer. */
@@ -58,7 +55,7 @@ struct checkpoint_source_request {
     const char *copy_to;
     uint32_t file; /* chunk: the file to read, at offset */
     uint64_t offset;
-    size_t size_max; /* of a chunk or a hashed manifest; 0: the limit of checkpoint.h */
+    size_t size_max; /* of a chunk; 0: the limit of checkpoint.h */
 
     /* 0; ERR_NOT_FOUND: index not reached, or the checkpoint is gone; ERR_FULL: retry later;
      * ERR_CORRUPT: the state is damaged; ERR_INVALID, ERR_CLOSED, ERR_STORAGE. */

@@ -16,12 +16,9 @@
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/directory/directory_account.h"
 #include "presenced/admin/v1/backup.rpc.h"
-#include "proto/rpc/rpc_message.h"
 #include "replication/checkpoint_source.h"
-#include "replication/raft/command.h"
-#include "replication/raft/level.h"
 #include "replication/raft/read_index.h"
-#include "replication/read/read_node.h"
+#include "replication/read/read_backup.h"
 #include "replication/replica.h"
 #include "replication/snapshot/checkpoint.h"
 #include "replication/state/statedb_damage.h"
@@ -36,14 +33,6 @@ struct backup_ask {
     struct wheel_timer retry;
     unsigned retry_count;
 };
-
-/* While a node of release 0.2 is a member, backups use a hashed manifest, which that release
- * can restore. Hashing must end before the call times out, and the manifest must fit into the
- * one message of BeginRestore. */
-enum {
-    BACKUP_HASHED_MANIFEST_MAX = RPC_MESSAGE_SIZE_MAX / 8 * 7,
-};
-static constexpr uint64_t BACKUP_HASHED_SIZE_MAX = UINT64_C(16) << 30;
 
 /* Retry while busy: an older checkpoint is replaced only after it has been idle for a while. */
 enum {
@@ -166,55 +155,22 @@ static const char *backup_other_node(struct rpc_call *call)
 
 /* ---- Open -------------------------------------------------------------------------------- */
 
-static void backup_free_checkpoint(Store__Checkpoint **c)
-{
-    checkpoint_free(*c);
-}
-
-/* Fills in the sizes. With a reference, the backup is one file. */
-static bool backup_list_files(struct rpc_call *call, struct span manifest,
-                              Admin__Backup *answer)
-{
-    CLEANUP(backup_free_checkpoint) Store__Checkpoint *c = NULL;
-    struct checkpoint_reference reference;
-    if (checkpoint_parse_reference(manifest, &reference)) {
-        answer->size = reference.size;
-        answer->n_file_sizes = 1;
-        answer->file_sizes = &answer->size;
-        if (answer->format < 1 + LEVEL_BACKUP_REFERENCES)
-            answer->format = 1 + LEVEL_BACKUP_REFERENCES;
-        return true;
-    }
-    if (checkpoint_parse(manifest, &c) < 0)
-        return false;
-    answer->size = checkpoint_size(c);
-    answer->n_file_sizes = c->n_files;
-    answer->file_sizes = arena_zeroed(&call->arena, c->n_files * sizeof(uint64_t));
-    for (size_t i = 0; i < c->n_files; i++)
-        answer->file_sizes[i] = c->files[i]->size;
-    return true;
-}
-
-static uint32_t backup_level(struct replica *replica)
-{
-    uint32_t level = COMMAND_LEVEL;
-    (void)read_node_level(replica_view(replica), &level);
-    return level;
-}
-
 static void backup_describe(struct backup_ask *ask)
 {
     struct rpc_call *call = ask->call;
     const struct span manifest = strbuf_span(&ask->source_request.bytes);
     const char *domain = directory_account_domain(call);
     Admin__Backup answer = ADMIN__BACKUP__INIT;
-    /* The format is read after the checkpoint was taken, so it is never too low. */
-    const uint32_t level = backup_level(services_context_of(call)->replica);
-    answer.format = 1 + MAX(level, ask->source_request.tail_level);
-    if (!domain || !backup_list_files(call, manifest, &answer)) {
+    struct checkpoint_reference reference;
+    if (!domain || !checkpoint_parse_reference(manifest, &reference)) {
         rpc_call_fail(call, RPC_STATUS_INTERNAL, NULL, "cannot read the checkpoint's manifest");
         return;
     }
+    answer.format =
+        read_backup_format(services_context_view(call), ask->source_request.tail_level);
+    answer.size = reference.size;
+    answer.n_file_sizes = 1;
+    answer.file_sizes = &answer.size;
     answer.domain = UNCONST(domain);
     answer.version = UNCONST(services_context_of(call)->version);
     answer.index = ask->source_request.checkpoint_index;
@@ -237,11 +193,7 @@ static void backup_is_up_to_date(struct read_index_read *read, void *owner)
     replica_status(replica, &status);
     ask->source_request.index = status.applied_index;
     ask->source_request.wants_tail = read->rc < 0;
-    ask->source_request.form = backup_level(replica) < LEVEL_BACKUP_REFERENCES &&
-                                       status.store_size <= BACKUP_HASHED_SIZE_MAX
-                                   ? CHECKPOINT_SOURCE_HASHED
-                                   : CHECKPOINT_SOURCE_REFERENCE;
-    ask->source_request.size_max = BACKUP_HASHED_MANIFEST_MAX;
+    ask->source_request.form = CHECKPOINT_SOURCE_REFERENCE;
     backup_ask_source(ask);
 }
 

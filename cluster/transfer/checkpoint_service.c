@@ -79,11 +79,14 @@ void checkpoint_service_open(struct rpc_call *call, const ProtobufCMessage *requ
 {
     (void)request;
     const Link__CheckpointRequest *asked = RPC_CALL_REQUEST(call, Link__CheckpointRequest);
+    if (!asked->accepts_reference) {
+        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, NULL,
+                      "the node's release cannot read this checkpoint; upgrade that node");
+        return;
+    }
     const struct checkpoint_source_request what = {.index = asked->index,
                                                    .is_for_witness = asked->is_witness,
-                                                   .form = asked->accepts_reference
-                                                               ? CHECKPOINT_SOURCE_REFERENCE
-                                                               : CHECKPOINT_SOURCE_HASHED};
+                                                   .form = CHECKPOINT_SOURCE_REFERENCE};
     ask_checkpoint_source(call, &what);
 }
 

@@ -1,12 +1,30 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "replication/read/read_backup.h"
 
+#include "base/util/macros.h"
 #include "proto/auth/address.h"
+#include "replication/raft/command.h"
+#include "replication/raft/level.h"
 #include "replication/read/read.h"
 #include "replication/read/read_address.h"
 #include "replication/read/read_history.h"
+#include "replication/read/read_node.h"
 #include "replication/read/read_retraction.h"
 #include "replication/read/read_room.h"
+
+uint32_t read_backup_format(const struct statedb_view *view, uint32_t tail_level)
+{
+    uint32_t level = COMMAND_LEVEL;
+
+    (void)read_node_level(view, &level);
+    level = MAX(level, tail_level);
+    return 1 + MAX(level, (uint32_t)LEVEL_BACKUP_REFERENCES);
+}
+
+bool read_backup_lacks_erasures(uint32_t format)
+{
+    return format < 1 + LEVEL_IMPORTED_HISTORY;
+}
 
 int read_backup_is_withdrawn(const struct statedb_view *view, const Store__MessageRow *m,
                              uint64_t index)

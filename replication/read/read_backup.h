@@ -10,6 +10,13 @@
 
 struct statedb_view;
 
+/* The format number of a backup that is one checkpoint stream. Call it after the checkpoint is
+ * taken, so that it is never too low. tail_level: see checkpoint_source.h. */
+uint32_t read_backup_format(const struct statedb_view *view, uint32_t tail_level);
+
+/* Whether a backup of this format may come from before the store recorded erasures. */
+bool read_backup_lacks_erasures(uint32_t format);
+
 /* Whether one of its users or its room was erased since, or it was retracted or moderated and
  * has left no tombstone. */
 int read_backup_is_withdrawn(const struct statedb_view *view, const Store__MessageRow *m,

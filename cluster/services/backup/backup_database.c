@@ -20,9 +20,8 @@
 #include "cluster/services/core/services_context.h"
 #include "replication/checkpoint_source.h"
 #include "replication/log/rocks.h"
-#include "replication/raft/command.h"
 #include "replication/read/read.h"
-#include "replication/read/read_node.h"
+#include "replication/read/read_backup.h"
 #include "replication/replica.h"
 #include "replication/snapshot/checkpoint.h"
 #include "replication/state/statedb_damage.h"
@@ -149,14 +148,12 @@ static void database_describe(const struct database *d)
     struct backup_work *w = d->work;
     const struct statedb_view *view = replica_view(w->services->replica);
     READ_OWNED Store__ClusterRow *row = NULL;
-    uint32_t level = COMMAND_LEVEL; /* read after the checkpoint, so it is never too low */
-    (void)read_node_level(view, &level);
     if (read_cluster(view, &row) == 1)
         w->summary.domain = arena_text(&w->arena, span_text(row->domain));
     checkpoint_reference(strbuf_span(&d->manifest), d->size, &reference);
     w->summary.reference.data = (uint8_t *)arena_text(&w->arena, strbuf_span(&reference));
     w->summary.reference.len = reference.size;
-    w->summary.format = 1 + level;
+    w->summary.format = read_backup_format(view, 0);
     w->summary.index = d->checkpoint->index;
     w->summary.taken_us = wallclock_us();
     w->summary.users = database_count_users(view);
