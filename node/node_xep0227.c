@@ -17,8 +17,6 @@ int node_xep0227_read(struct admin_hooks_restore *piece)
                                 .view = piece->view,
                                 .is_new = piece->is_new,
                                 .is_merge = piece->is_merge,
-                                .places_history = piece->places_history,
-                                .keeps_digests = piece->keeps_digests,
                                 .with_deleted = piece->with_deleted,
                                 .is_dry_run = piece->is_dry_run};
     const int rc = xep0227_import_read(&in, piece->xml);

@@ -16,7 +16,6 @@
 #include "base/util/decimal.h"
 #include "base/util/hex.h"
 #include "base/util/utf8.h"
-#include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/credential/credential_policy.h"
@@ -29,7 +28,6 @@
 #include "presenced/admin/v1/access.pb-c.h"
 #include "proto/http/http_params.h"
 #include "proto/rpc/object/kinds_access.h"
-#include "replication/raft/level.h"
 #include "replication/read/read.h"
 #include "replication/read/read_node.h"
 #include "replication/replica.h"
@@ -252,7 +250,7 @@ bool access_caller_new_session(const struct statedb_view *view,
         claims.data[claims.size - 1] = ACCESS_SSO_MARK[0];
     strbuf_printf(&claims, "%" PRIu64 ".", login->expires_us);
     base64_encode(&claims, login->user);
-    if (login->sso.subject[0] && !read_node_lacks_level(view, LEVEL_LOGIN_RULES))
+    if (login->sso.subject[0])
         strbuf_printf(&claims, ".%s.%s", login->sso.session, login->sso.subject);
     if (!access_caller_sign(view, login->user, login->factor_index, strbuf_span(&claims),
                             digits))
@@ -262,25 +260,19 @@ bool access_caller_new_session(const struct statedb_view *view,
     return true;
 }
 
-/* A nonce is "t", the time of the login in milliseconds, and a random number. That of 0.2.0 is
- * only random, so its time is estimated. */
+/* A nonce is "t", the time of the login in milliseconds, and a random number. */
 static bool access_caller_is_granted(const struct statedb_view *view, struct span user,
-                                     struct span nonce, uint64_t expires_us,
-                                     struct span provider_ids, struct arena *arena)
+                                     struct span nonce, struct span provider_ids,
+                                     struct arena *arena)
 {
     const size_t dot = span_index(provider_ids, '.');
     struct grant grant = {.kind = GRANT_CONSOLE,
                           .user = user,
                           .logins = {arena_text(arena, span_first(provider_ids, dot)),
                                      arena_text(arena, span_from(provider_ids, dot + 1))}};
-    if (span_has_prefix(nonce, SPAN("t"))) {
-        const struct span digits = span_first(span_from(nonce, 1), ACCESS_LOGIN_SIZE);
-        grant.stamp.login_ms = strtoull(arena_text(arena, digits), NULL, 16);
-    } else {
-        struct cluster_settings settings;
-        cluster_settings_get(&settings, view);
-        grant.stamp.login_ms = expires_us / 1000 - settings.admin_session_lifetime_ms;
-    }
+
+    const struct span digits = span_first(span_from(nonce, 1), ACCESS_LOGIN_SIZE);
+    grant.stamp.login_ms = strtoull(arena_text(arena, digits), NULL, 16);
     return grant_check(view, &grant) == GRANT_VALID;
 }
 
@@ -316,7 +308,7 @@ static void access_caller_session(const struct statedb_view *view, struct span t
         !access_caller_sign(view, strbuf_span(&user), factor_index, claims, digits) ||
         CRYPTO_memcmp(digits, token.ptr, sizeof(digits)) != 0 || expires_us <= wallclock_us() ||
         access_caller_read(view, &kinds_access_logout, nonce, arena) ||
-        !access_caller_is_granted(view, strbuf_span(&user), nonce, expires_us,
+        !access_caller_is_granted(view, strbuf_span(&user), nonce,
                                   span_from(tail, user_size + 1), arena)) {
         access_caller_refuse(caller, "the session has ended: log in again", "");
         return;

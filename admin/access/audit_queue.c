@@ -280,8 +280,6 @@ static bool queue_send(struct audit_queue *q, const Admin__AuditRecordList *list
         return false;
     if (q->services->node->role == NODE_CONFIG_WITNESS)
         return witness_call_send(&q->call, WITNESS_CALL_STORE_AUDIT_RECORDS, &list->base);
-    if (!object_store_is_writable(view))
-        return false;
     const struct audit_row_options options = audit_row_options(view);
     for (size_t i = 0; i < list->n_records; i++)
         audit_row_stage(&batch, list->records[i], options);

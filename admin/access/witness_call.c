@@ -86,10 +86,6 @@ static void witness_store_records(struct rpc_call *call, const ProtobufCMessage 
     const struct audit_row_options options = audit_row_options(services_context_view(call));
     CLEANUP(object_batch_done) struct object_batch batch = {0};
 
-    if (!object_store_is_writable(services_context_view(call))) {
-        rpc_call_fail(call, RPC_STATUS_UNAVAILABLE, NULL, "a node runs an older version");
-        return;
-    }
     for (size_t i = 0; i < list->n_records; i++)
         audit_row_stage(&batch, list->records[i], options);
     services_propose(call, object_batch_command(&batch), witness_records_stored);

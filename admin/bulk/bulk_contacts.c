@@ -11,10 +11,8 @@
 #include "cluster/services/directory/directory_user.h"
 #include "proto/auth/address.h"
 #include "replication/raft/command.h"
-#include "replication/raft/level.h"
 #include "replication/read/read.h"
 #include "replication/read/read_address.h"
-#include "replication/read/read_node.h"
 #include "replication/read/read_roster.h"
 #include "replication/read/read_source.h"
 #include "replication/read/routing.h"
@@ -144,8 +142,7 @@ static struct contacts_item *contacts_load(struct job_run *run, struct contacts_
     item->set.contact = contact;
     item->set.groups = item->groups;
     item->set.items_max = step->roster_max;
-    if (run->job->checkpoint->is_migration &&
-        read_node_has_level(run->view, LEVEL_MIGRATION_SOURCES))
+    if (run->job->checkpoint->is_migration)
         item->known = read_source(run->view, KEYSPACE_SOURCE_CONTACT, user, contact,
                                   1 + CONTACTS_GROUPS_MAX, &run->scratch);
     item->was_migrated = item->known && item->known->n_values > 0;
@@ -290,10 +287,9 @@ static void contacts_add(struct job_run *run, struct job_item line, struct conta
     }
     const struct job_item about = {line.line, set->contact, NULL};
     if (subscribes && reach == CONTACTS_ABSENT && !run->job->dry_run)
-        job_run_report(run, about, "warning", "the contact has no account yet; %s",
-                       read_node_has_level(run->view, LEVEL_WAITING_CONTACTS)
-                           ? "the subscription begins when it is created"
-                           : "repeat the import when it is created");
+        job_run_report(
+            run, about, "warning",
+            "the contact has no account yet; the subscription begins when it is created");
     if (wants_presence && reach == CONTACTS_UNREACHABLE && !item->is_listed)
         job_run_report(run, about, "warning",
                        "no subscription request can be sent; enable federation and repeat the "
@@ -428,7 +424,6 @@ static void contacts_row(struct job_run *run, const Admin__JobChunk *chunk,
                        "the nickname or group has a control character or more than %d bytes",
                        CONTACTS_TEXT_MAX);
     else if (run->job->checkpoint->is_migration &&
-             read_node_has_level(run->view, LEVEL_MIGRATION_SOURCES) &&
              !contacts_note(
                  run, line, arg, user,
                  read_source_list_row(read_source_digest(span_text(contact)),

@@ -11,7 +11,6 @@
 #include "proto/rpc/object/kinds_directory.h"
 #include "proto/rpc/rpc_message.h"
 #include "replication/raft/command.h"
-#include "replication/raft/level.h"
 #include "replication/read/read_grace.h"
 
 /* A user takes three steps. The first puts the entry into the checkpoint, so that it outlasts
@@ -85,7 +84,7 @@ static bool delete_propose(struct job_run *run)
 
     if (!user)
         return false;
-    Store__UserRemove body = directory_user_rpc_removal(run->view, user->address, false);
+    Store__UserRemove body = directory_user_rpc_removal(user->address, false);
     if (exists) {
         Admin__JobChange *change = job_journal_add(&run->journal, JOB_JOURNAL_KIND(DELETED),
                                                    user->address, &run->scratch);
@@ -159,7 +158,6 @@ static void delete_step(struct job_run *run)
 const struct job_type bulk_delete_type = {.name = "delete-users",
                                           .has_journal = true,
                                           .has_dry_run = true,
-                                          .level = LEVEL_BULK_OPTIONS,
                                           .step = delete_step,
                                           .cancelled = bulk_delete_follow};
 

@@ -8,8 +8,6 @@
 #include "proto/rpc/object/kinds_directory.h"
 #include "proto/rpc/object/kinds_ldap.h"
 #include "proto/rpc/object/object_rules.h"
-#include "replication/raft/level.h"
-#include "replication/read/read_node.h"
 #include "replication/read/read_source.h"
 
 /* The positions are stored, so only append. */
@@ -68,8 +66,7 @@ static void delta_note(struct job_run *run, Store__SourceRow *row, const Admin__
 
 void bulk_delta_created(struct job_run *run, Store__ObjectOp *op, const Admin__EndUser *user)
 {
-    if (!op || !run->job->checkpoint->is_migration ||
-        !read_node_has_level(run->view, LEVEL_MIGRATION_SOURCES))
+    if (!op || !run->job->checkpoint->is_migration)
         return;
     op->source = delta_read(run, user);
     if (!op->source)
@@ -131,7 +128,6 @@ void bulk_delta_update(struct job_run *run, const Admin__JobChunk *chunk,
 {
     CLEANUP(strbuf_done) struct strbuf kept = {0};
     struct job_item item = {row->line, here->name, &run->job->updated};
-    const bool has_level = read_node_has_level(run->view, LEVEL_MIGRATION_SOURCES);
     Admin__EndUser *user = object_value_clone(here, &run->scratch);
     Store__SourceRow *known = delta_read(run, here);
     bool is_changed = false;
@@ -150,7 +146,7 @@ void bulk_delta_update(struct job_run *run, const Admin__JobChunk *chunk,
         const enum read_source_verdict verdict =
             read_source_compare(known->values[i], value, delta_digest(run, here, i));
         known->values[i] = value;
-        if (verdict == READ_SOURCE_TAKE && has_level) {
+        if (verdict == READ_SOURCE_TAKE) {
             object_value_copy(user, source, delta_fields[i].name);
             is_changed = true;
         } else if (verdict != READ_SOURCE_SAME) {
@@ -159,14 +155,15 @@ void bulk_delta_update(struct job_run *run, const Admin__JobChunk *chunk,
     }
     known->as_of_us = run->job->checkpoint->as_of_us;
     if (kept.size > 0)
-        job_run_report(run, item, "warning", "different here, and left so: %s; %s", kept.data,
-                       has_level ? "presencectl bulk update FILE overwrites users"
-                                 : READ_SOURCE_UPGRADE);
+        job_run_report(
+            run, item, "warning",
+            "different here, and left so: %s; presencectl bulk update FILE overwrites users",
+            kept.data);
     Store__ObjectOp *op = is_changed ? job_run_edit(run, item, here, user) : NULL;
     if (op)
         op->source = known;
     run->job->unchanged += !is_changed;
     item.counter = NULL;
-    if (!is_changed && has_level && !run->job->dry_run)
+    if (!is_changed && !run->job->dry_run)
         job_run_send(run, item, read_source_command(known, &run->scratch));
 }

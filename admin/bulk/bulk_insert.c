@@ -21,7 +21,6 @@
 #include "proto/auth/address.h"
 #include "proto/rpc/object/object_rules.h"
 #include "proto/rpc/rpc_message.h"
-#include "replication/raft/level.h"
 #include "replication/read/read_address.h"
 
 /* ---- The job -------------------------------------------------------------------------- */
@@ -215,7 +214,6 @@ static void insert_update_step(struct job_run *run)
 const struct job_type bulk_insert_update_type = {.name = "update-listed-users",
                                                  .has_journal = true,
                                                  .has_dry_run = true,
-                                                 .level = LEVEL_BULK_OPTIONS,
                                                  .step = insert_update_step};
 
 /* ---- The upload ----------------------------------------------------------------------- */

@@ -250,12 +250,6 @@ void bulk_rename_submit_convert(struct rpc_call *call,
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL, "%s", convert_refusal(ask));
         return;
     }
-    if (!directory_address_can_rename(view)) {
-        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,
-                      "presencectl node list shows the versions",
-                      "a rename needs the new version on every node");
-        return;
-    }
     if (!bulk_query_check(ask->where, ask->n_where, &error)) {
         object_rpc_fail(call, &error);
         return;

@@ -5,8 +5,6 @@
 #include "base/util/cleanup.h"
 #include "base/util/utf8.h"
 #include "cluster/services/jobs/job_api.h"
-#include "replication/raft/level.h"
-#include "replication/read/read_node.h"
 
 enum { ROWS_IGNORED_MAX = 512, ROWS_IGNORED_SIZE = 64 };
 
@@ -128,15 +126,6 @@ void bulk_rows_store(struct rpc_call *call, const struct job_type *type)
     }
     if (request->dry_run && !type->has_dry_run) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL, "%s has no dry run", type->name);
-        return;
-    }
-    /* An older leader would ignore such a job, or these options. */
-    if ((type->level == LEVEL_BULK_OPTIONS || request->dry_run || request->skip_existing ||
-         request->is_migration ||
-         bulk_rows_column(request->columns, request->n_columns, "info") < request->n_columns) &&
-        !read_node_has_level(job_api_view(call), LEVEL_BULK_OPTIONS)) {
-        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "finish the upgrade",
-                      "this job needs release 0.3.0 or later on every node");
         return;
     }
     if (job->total + request->n_rows > BULK_ROWS_MAX) {

@@ -15,10 +15,8 @@
 #include "presenced/admin/v1/shared_file.rpc.h"
 #include "replication/apply/chat/apply_file.h"
 #include "replication/raft/command.h"
-#include "replication/raft/level.h"
 #include "replication/read/read_compliance.h"
 #include "replication/read/read_identity.h"
-#include "replication/read/read_node.h"
 #include "replication/read/read_upload.h"
 #include "replication/replica.h"
 
@@ -197,11 +195,6 @@ static void files_change(struct rpc_call *call, const char *link,
 
     if (!id)
         return;
-    if (!read_node_has_level(services_context_view(call), LEVEL_FILE_CONTROLS)) {
-        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "presencectl cluster status",
-                      "files can be removed once the upgrade is finished on all nodes");
-        return;
-    }
     call->user = id;
     change.action = action;
     change.ids = &id;

@@ -141,7 +141,7 @@ struct admin_hooks_restore {
     bool is_new;   /* the first command creates the user */
     bool is_merge; /* leave out what the user already has */
     bool is_dry_run;
-    bool places_history, keeps_digests, with_deleted;
+    bool with_deleted;
     Store__Command **commands; /* output, in the arena */
     size_t command_count;
     const char **refused; /* output, in the arena: what cannot be imported, and why */

@@ -6,10 +6,8 @@
 #include "cluster/cluster.h"
 #include "cluster/ha/failover.h"
 #include "cluster/services/core/services_context.h"
-#include "replication/raft/level.h"
 #include "replication/read/read.h"
 #include "replication/read/read_feed.h"
-#include "replication/read/read_node.h"
 #include "replication/replica.h"
 
 enum { EVENT_READER_STEP = 250 }; /* rows of the feed, and as many presence events */
@@ -46,16 +44,10 @@ static bool event_reader_take_kinds(struct event_reader *r,
     }
     if (!r->kinds)
         r->kinds = is_viewer ? ~0U : EVENT_READER_PRESENCE;
-    if (r->kinds == EVENT_READER_PRESENCE)
+    if (is_viewer || r->kinds == EVENT_READER_PRESENCE)
         return true;
-    if (!is_viewer)
-        rpc_call_fail(call, RPC_STATUS_PERMISSION_DENIED, NULL,
-                      "permission denied: events other than presence require the role viewer");
-    else if (!read_node_has_level(services_context_view(call), LEVEL_NAMED_EVENTS))
-        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "upgrade the other nodes",
-                      "events other than presence need this release on every node");
-    else
-        return true;
+    rpc_call_fail(call, RPC_STATUS_PERMISSION_DENIED, NULL,
+                  "permission denied: events other than presence require the role viewer");
     return false;
 }
 

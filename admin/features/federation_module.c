@@ -15,8 +15,6 @@
 #include "cluster/services/directory/directory_domain.h"
 #include "cluster/services/object/object_rpc.h"
 #include "presenced/admin/v1/federation.rpc.h"
-#include "replication/raft/level.h"
-#include "replication/read/read_node.h"
 #include "replication/read/read_peer.h"
 #include "replication/read/read_room.h"
 #include "replication/read/routing.h"
@@ -220,11 +218,6 @@ static void federation_check(struct check_report *c)
     cluster_settings_get(&settings, view);
     if (!settings.federation.is_enabled || services->node->kind != NODE_CONFIG_CENTRAL)
         return;
-    if (!read_node_has_level(view, LEVEL_FEDERATION)) {
-        check_report_add(c, "federation.version", CHECK_REPORT_WARN, "upgrade the other nodes",
-                         "federation starts when all nodes are upgraded");
-        return;
-    }
     federation_check_node(c, settings.federation.ca_file);
     federation_check_streams(c, read_peer_federation(view, &arena));
     const struct directory_domain_list domains = directory_domain_all(view, &arena);

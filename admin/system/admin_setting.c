@@ -22,13 +22,9 @@
 #include "proto/config/setting_history.h"
 #include "proto/http/icap.h"
 #include "proto/http/url_place.h"
-#include "proto/rpc/object/object_value.h"
 #include "replication/raft/command.h"
-#include "replication/raft/level.h"
 #include "replication/read/read.h"
 #include "replication/read/read_cursor.h"
-#include "replication/read/read_node.h"
-#include "replication/read/read_room.h"
 #include "replication/read/read_version.h"
 #include "replication/replica.h"
 
@@ -72,9 +68,8 @@ static Admin__Setting *setting_make(struct rpc_call *call, const struct settings
         strbuf_add_text(&text, SETTING_MASK);
     }
     setting->value = setting_text(call, &text);
-    char *why = setting_level_explain(view, key->name, setting->value, &call->arena);
-    if (!why && !setting->is_set)
-        why = setting_level_explain_default(view, key->name, &call->arena);
+    char *why =
+        setting->is_set ? NULL : setting_level_explain_default(view, key->name, &call->arena);
     setting->why_inactive = why ? why : setting->why_inactive;
     strbuf_clear(&text);
     setting_range(key, &text);
@@ -288,19 +283,6 @@ static bool setting_changes_ils_id(struct rpc_call *call, const struct settings_
     return network.own && strcmp(network.own->member->cluster_id, value) != 0;
 }
 
-/* The command level below which some nodes would follow the value and others would not. */
-static uint32_t setting_level_needed(const struct settings_key *key, const char *value)
-{
-    if (!value[0])
-        return 0;
-    if (span_has_prefix(span_text(key->name), SPAN(READ_ROOM_DEFAULTS)))
-        return LEVEL_ROOM_DEFAULTS;
-    const bool is_file_control =
-        strcmp(key->name, "upload.private") == 0 || strcmp(key->name, "upload.scanner") == 0;
-    return is_file_control && object_value_boolean(span_text(value)) != 0 ? LEVEL_FILE_CONTROLS
-                                                                          : 0;
-}
-
 /* Validates a value; fails the call if it is invalid. The empty value restores the default. */
 static bool setting_accepts(struct rpc_call *call, const struct settings_key *key,
                             const char *value)
@@ -315,13 +297,6 @@ static bool setting_accepts(struct rpc_call *call, const struct settings_key *ke
     if (key->is_secret && strcmp(value, SETTING_MASK) == 0) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, "give the secret itself",
                       "%s is the mask of the secret; it was not changed", SETTING_MASK);
-        return false;
-    }
-    if (services_context_is_initialised(services_context_of(call)) &&
-        !read_node_has_level(services_context_view(call), setting_level_needed(key, value))) {
-        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,
-                      "finish the upgrade on every node, then retry",
-                      "%s needs the new version on every node", key->name);
         return false;
     }
     if (!value[0] || (settings_check(&cluster_settings_table, span_text(key->name),

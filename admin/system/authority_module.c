@@ -11,7 +11,6 @@
 #include "cluster/services/peering/peer_info.h"
 #include "presenced/admin/v1/authority.rpc.h"
 #include "replication/raft/command.h"
-#include "replication/raft/level.h"
 #include "replication/read/read_node.h"
 #include "replication/read/read_peer.h"
 #include "replication/replica.h"
@@ -196,9 +195,6 @@ static void authority_handle_replace(struct rpc_call *call,
     else if (strcmp(ca->state, AUTHORITY_CURRENT) != 0 &&
              strcmp(ca->state, AUTHORITY_OUTDATED) != 0)
         authority_refuse_second(call);
-    else if (!read_node_has_level(services_context_view(call), LEVEL_PEER_AUTHORITIES))
-        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "upgrade all nodes first",
-                      "some nodes run a release that cannot replace a CA");
     else
         kind->replace(call);
 }

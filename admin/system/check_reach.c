@@ -18,8 +18,6 @@
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/edge/edge_policy.h"
 #include "cluster/services/http/http_probe.h"
-#include "replication/raft/level.h"
-#include "replication/read/read_node.h"
 #include "replication/replica.h"
 
 enum { PROBE_THREADS = 16, PROBE_TOTAL_MS = 10000, PROBE_CONNECT_MS = 3000 };
@@ -37,7 +35,6 @@ struct reach_batch {
     struct cluster_settings settings;
     uint64_t deadline_ms;
     const char *public_url, *identity;
-    bool has_older_nodes; /* they answer "ok" in place of the identity */
 };
 
 /* One thread's endpoints: the first, and every PROBE_THREADS-th after it. */
@@ -89,8 +86,7 @@ static void reach_public_url(const struct reach_batch *b, const char *address,
     const struct http_probe got = http_probe_get(url.data, address, PROBE_CONNECT_MS);
     const struct span line = span_of(got.body, strcspn(got.body, "\n"));
 
-    if (got.status == 200 &&
-        (span_is(line, b->identity) || (b->has_older_nodes && span_is(line, "ok"))))
+    if (got.status == 200 && span_is(line, b->identity))
         return;
     r->fix = "enable listeners.public_web, and have DNS and the load balancer lead every path "
              "there, with the Host header unchanged";
@@ -221,7 +217,6 @@ void check_reach_run(struct check_report *report)
     cluster_settings_get(&b.settings, view);
     b.public_url = public_url_clean(b.settings.public_url, &report->arena);
     b.identity = public_url_identity(view, &report->arena);
-    b.has_older_nodes = !read_node_has_level(view, LEVEL_PUBLIC_IDENTITY);
     b.results = arena_zeroed(&report->arena, report->endpoint_count * sizeof(*b.results));
     for (size_t i = 0; i < count; i++) {
         shares[i] = (struct reach_share){.batch = &b, .first = i};

@@ -4,7 +4,6 @@
 #include "base/util/cleanup.h"
 #include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/config/node_config.h"
-#include "cluster/services/config/setting_level.h"
 #include "cluster/services/core/check_report.h"
 #include "cluster/services/core/services_context.h"
 #include "proto/config/setting_history.h"
@@ -64,20 +63,6 @@ static void security_check_rest(struct check_report *report)
                          "no value is weaker than its default");
 }
 
-static void values_check_inactive(struct check_report *report)
-{
-    const struct setting_level *row = NULL;
-
-    for (size_t n = 0; (row = setting_level_at(n)); n++) {
-        const char *why = setting_level_explain_stored(replica_view(report->services->replica),
-                                                       row->name, &report->arena);
-        if (why)
-            check_report_add(report, "recommended.inactive", CHECK_REPORT_WARN,
-                             "upgrade those nodes, or restart them without defer_upgrade", "%s",
-                             why);
-    }
-}
-
 static void values_check_recommended(struct check_report *report)
 {
     const size_t count = report->count;
@@ -85,7 +70,6 @@ static void values_check_recommended(struct check_report *report)
 
     cluster_settings_get(&settings, replica_view(report->services->replica));
     values_note_weaker(report, CHECK_FAMILY_RECOMMENDED, &settings);
-    values_check_inactive(report);
     if (report->count == count)
         check_report_add(report, "recommended.values", CHECK_REPORT_PASS, NULL,
                          "the cluster has the recommended values");

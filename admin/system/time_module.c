@@ -15,8 +15,6 @@
 #include "presenced/admin/v1/time.rpc.h"
 #include "replication/apply/apply_time.h"
 #include "replication/raft/command.h"
-#include "replication/raft/level.h"
-#include "replication/read/read_node.h"
 #include "replication/read/read_time.h"
 #include "replication/replica.h"
 #include "replication/replica_time.h"
@@ -218,11 +216,6 @@ static bool time_is_outvoted(struct rpc_call *call, const struct time_state *s)
     return true;
 }
 
-static bool time_has_level(struct rpc_call *call)
-{
-    return read_node_has_level(replica_view(services_context_of(call)->replica), LEVEL_TIME);
-}
-
 /* Goes on once this node and the log have the confirmed time. */
 static bool time_is_taken(struct rpc_call *call)
 {
@@ -232,10 +225,6 @@ static bool time_is_taken(struct rpc_call *call)
     if (s.time.basis != TRUSTED_TIME_CONFIRMED || !trusted_time_agree(s.error_us, 0) ||
         s.is_guess_logged || s.log_ahead_us > TIME_LOG_AHEAD_US)
         return false;
-    if (!time_has_level(call)) {
-        time_answer(call);
-        return true;
-    }
     /* A leader with an earlier time has not heard of the confirmation yet. */
     if (-s.log_ahead_us > TRUSTED_TIME_RECORD_US + TIME_LOG_AHEAD_US)
         return false;
@@ -256,11 +245,6 @@ static void time_handle_confirm(struct rpc_call *call, const Admin__ConfirmTimeR
     if (services->node->role != NODE_CONFIG_FULL || s.time.log_us == 0) {
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "presencectl cluster status",
                       "only a full node of a cluster can confirm the time");
-        return;
-    }
-    if (s.log_ahead_us - s.error_us > TIME_LOG_AHEAD_US && !time_has_level(call)) {
-        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "upgrade all nodes first",
-                      "some nodes run a release that cannot correct the log's time");
         return;
     }
     log_info("time: an operator confirms this node's clock",

@@ -13,11 +13,9 @@
 #include "presenced/admin/v1/admin.rpc.h"
 #include "presenced/admin/v1/deletion.pb-c.h"
 #include "replication/raft/command.h"
-#include "replication/raft/level.h"
 #include "replication/read/read_account.h"
 #include "replication/read/read_address.h"
 #include "replication/read/read_expiry.h"
-#include "replication/read/read_node.h"
 #include "replication/read/read_removal.h"
 #include "replication/read/read_room.h"
 #include "replication/read/read_team.h"
@@ -312,8 +310,7 @@ static void archive_purge_next(struct rpc_call *call)
     body.user = UNCONST(purge->user);
     body.before_us = purge->before_us;
     body.rows_max = ARCHIVE_STEP_ROWS;
-    body.is_final =
-        purge->is_final && read_node_has_level(services_context_view(call), LEVEL_GRACE);
+    body.is_final = purge->is_final;
     services_propose(call, STORE_COMMAND(ARCHIVE_TRIM, archive_trim, &body), archive_purged);
 }
 

@@ -10,7 +10,6 @@
 #include "base/util/decimal.h"
 #include "base/util/utc_time.h"
 #include "base/util/utf8.h"
-#include "cluster/services/config/setting_level.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/core/services_propose.h"
 #include "cluster/services/directory/directory_account.h"
@@ -19,10 +18,8 @@
 #include "presenced/admin/v1/deletion.rpc.h"
 #include "replication/apply/refusal.h"
 #include "replication/raft/command.h"
-#include "replication/raft/level.h"
 #include "replication/read/read.h"
 #include "replication/read/read_grace.h"
-#include "replication/read/read_node.h"
 #include "replication/read/read_peer.h"
 #include "replication/read/read_removal.h"
 #include "replication/read/read_room.h"
@@ -182,12 +179,9 @@ static struct deletion *deletion_find(struct rpc_call *call, const char *kind, c
 static void deletion_fail_unknown(struct rpc_call *call, const struct deletion *d)
 {
     const bool is_final = read_grace(services_context_view(call)).period_us == 0;
-    const char *inactive = setting_level_explain_stored(services_context_view(call),
-                                                        READ_GRACE_SETTING, &call->arena);
 
     rpc_call_fail(call, RPC_STATUS_NOT_FOUND,
-                  inactive ? inactive
-                  : is_final
+                  is_final
                       ? "deletion is final in this cluster; see the setting " READ_GRACE_SETTING
                       : "presencectl deleted list",
                   "no removed %s %.*s is in its grace period", read_removal_kind_name(d->kind),
@@ -302,10 +296,8 @@ static void deletion_erase_all(struct rpc_call *call,
     if (request->kind[0] || request->name[0] || request->id)
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL,
                       "give either all, or a kind and a name");
-    else if (read_node_has_level(services_context_view(call), LEVEL_GRACE))
-        deletion_mark_all(call, NULL);
     else
-        deletion_all_erased(call, NULL); /* nothing waits */
+        deletion_mark_all(call, NULL);
 }
 
 static void deletion_erase(struct rpc_call *call, const Admin__EraseDeletionRequest *request)

@@ -9,9 +9,7 @@
 #include "proto/rpc/object/object_value.h"
 #include "replication/apply/refusal.h"
 #include "replication/raft/command.h"
-#include "replication/raft/level.h"
 #include "replication/read/read_device_password.h"
-#include "replication/read/read_node.h"
 
 #define DEVICES_LIST_HINT "presencectl device-password list USER"
 
@@ -111,12 +109,9 @@ static void devices_revoke(struct rpc_call *call,
     change.user = UNCONST(user);
     change.revoked = one ? one->id : 0;
     change.revokes_all = request->all;
-    if (read_node_has_level(services_context_view(call), LEVEL_DEVICE_PASSWORDS))
-        services_propose(call,
-                         STORE_COMMAND(DEVICE_PASSWORD_CHANGE, device_password_change, &change),
-                         devices_revoked);
-    else /* there are none yet */
-        rpc_call_finish(call, &answer->base);
+    services_propose(call,
+                     STORE_COMMAND(DEVICE_PASSWORD_CHANGE, device_password_change, &change),
+                     devices_revoked);
 }
 
 static const struct rpc_method devices_methods[] = {

@@ -41,8 +41,8 @@ struct message_send {
     char **recipients;
     size_t count, next, pending;
     bool is_team, is_proposing;
-    int rc;              /* of the first proposal that failed */
-    bool is_unsupported; /* an older node is still a member */
+    int rc;            /* of the first proposal that failed */
+    bool is_malformed; /* the store has refused the command as such */
     Admin__SendMessageResponse answer;
 };
 
@@ -71,11 +71,11 @@ static const char *message_reason(const char *code)
 
 static void message_finish(const struct message_send *s)
 {
-    Store__Result unsupported = STORE__RESULT__INIT;
+    Store__Result malformed = STORE__RESULT__INIT;
 
-    unsupported.outcome = STORE__RESULT__OUTCOME__MALFORMED;
-    if (s->rc < 0 || s->is_unsupported)
-        (void)services_propose_succeeded(s->call, s->rc, &unsupported);
+    malformed.outcome = STORE__RESULT__OUTCOME__MALFORMED;
+    if (s->rc < 0 || s->is_malformed)
+        (void)services_propose_succeeded(s->call, s->rc, &malformed);
     else if (s->answer.n_refused > 0 && s->answer.n_refused == s->count)
         rpc_call_fail(s->call, RPC_STATUS_FAILED_PRECONDITION, NULL, "not sent to %s%s: %s",
                       s->is_team ? "any member of the team, such as " : "",
@@ -93,7 +93,7 @@ static void message_count(struct message_send *s, char *recipient, const Store__
     } else if (result->outcome == STORE__RESULT__OUTCOME__DUPLICATE) {
         s->answer.duplicates++;
     } else if (result->outcome == STORE__RESULT__OUTCOME__MALFORMED) {
-        s->is_unsupported = true;
+        s->is_malformed = true;
     } else {
         Admin__MessageRefusal *refusal =
             object_value_new(&admin__message_refusal__descriptor, arena);
@@ -123,7 +123,7 @@ static void message_continue(struct message_send *s)
 {
     const Store__Command *command = STORE_COMMAND(MESSAGE_PUT, message_put, &s->put);
     s->is_proposing = true; /* an answer may come before the proposal returns */
-    while (s->rc == 0 && !s->is_unsupported && s->next < s->count &&
+    while (s->rc == 0 && !s->is_malformed && s->next < s->count &&
            s->pending < MESSAGE_WINDOW) {
         struct message_step *step = arena_zeroed(&s->call->arena, sizeof(*step));
         *step = (struct message_step){.send = s, .recipient = s->recipients[s->next++]};

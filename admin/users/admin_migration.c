@@ -14,9 +14,7 @@
 #include "presenced/admin/v1/migration.rpc.h"
 #include "proto/xml/xml_document.h"
 #include "replication/apply/refusal.h"
-#include "replication/raft/level.h"
 #include "replication/read/read_history.h"
-#include "replication/read/read_node.h"
 #include "replication/replica.h"
 
 enum {
@@ -214,10 +212,9 @@ static void migration_import(struct rpc_call *call, const Admin__MigrationBatch 
                       "a batch has at most 5,000 items");
         return;
     }
-    if (!domain || !services->hooks->convert_migrated ||
-        !read_node_has_level(view, LEVEL_MIGRATION)) {
-        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "presencectl node list",
-                      "importing rooms and history needs the new version on every node");
+    if (!domain || !services->hooks->convert_migrated) {
+        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "presencectl cluster status",
+                      "this node cannot import rooms and history");
         return;
     }
     module->call_count++;
@@ -234,7 +231,6 @@ static void migration_import(struct rpc_call *call, const Admin__MigrationBatch 
                   .has_archive = settings.has_archive,
                   .archive_days = settings.archive_days,
                   .is_dry_run = request->is_dry_run,
-                  .places_history = read_node_has_level(view, LEVEL_IMPORTED_HISTORY),
                   .starts = &module->starts,
                   .parser = xml_document_parser_new()},
         .answer = ADMIN__MIGRATION_RESULTS__INIT,

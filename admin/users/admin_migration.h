@@ -30,7 +30,6 @@ struct admin_migration {
     bool has_archive;  /* the settings archive.enabled and archive.days */
     uint32_t archive_days;
     bool is_dry_run;
-    bool places_history;                   /* the cluster has LEVEL_IMPORTED_HISTORY */
     struct admin_migration_starts *starts; /* kept from call to call */
 
     /* For the hook; they last as long as the call. */

@@ -21,10 +21,8 @@
 #include "replication/apply/chat/apply_room.h"
 #include "replication/apply/refusal.h"
 #include "replication/raft/command.h"
-#include "replication/raft/level.h"
 #include "replication/read/read.h"
 #include "replication/read/read_cursor.h"
-#include "replication/read/read_node.h"
 #include "replication/read/read_removal.h"
 #include "replication/read/read_room.h"
 #include "replication/read/read_team.h"
@@ -500,8 +498,7 @@ static void admin_room_update(struct rpc_call *call, const Admin__UpdateRoomRequ
                                request->n_fields,
                                row->occupant_count == 0 && !read_room_is_held(row)))
             return;
-        if (read_node_has_level(services_context_view(call), LEVEL_ROOM_CONFIG_CHANGES))
-            change.config_index = row->config_index;
+        change.config_index = row->config_index;
     }
     if (change.subject && strcmp(room_options_of(row, &call->arena)->subject,
                                  request->options ? request->options->subject : "") == 0)

@@ -17,9 +17,7 @@
 #include "cluster/services/push/push_device.h"
 #include "presenced/admin/v1/admin.rpc.h"
 #include "replication/raft/command.h"
-#include "replication/raft/level.h"
 #include "replication/read/read.h"
-#include "replication/read/read_node.h"
 #include "replication/replica.h"
 
 enum { SESSIONS_DEADLINE_MS = 1000 }; /* the list is useful without other nodes' details */
@@ -352,8 +350,7 @@ static void session_revoke_tokens(struct rpc_call *call, const char *user)
     Store__TokensRevoke body = STORE__TOKENS_REVOKE__INIT;
     const struct session_ending *ending = call->user;
     body.user = UNCONST(user);
-    if (ending->resource &&
-        read_node_has_level(services_context_view(call), LEVEL_DEVICE_PASSWORDS))
+    if (ending->resource)
         body.resource = UNCONST(ending->resource);
     services_propose(call, STORE_COMMAND(TOKENS_REVOKE, tokens_revoke, &body),
                      session_tokens_gone);
@@ -433,8 +430,7 @@ static void admin_sessions_end(struct rpc_call *call, const Admin__EndSessionsRe
         rpc_call_fail(call, rpc_status_of_err(rc), NULL, "the store cannot be read");
         return;
     }
-    /* A cluster that cannot store objects yet has none of these grants. */
-    if (rc == 1 && object_store_is_writable(view))
+    if (rc == 1)
         session_stage_revocations(call, view, entry, &batch);
     if (batch.count == 0)
         session_grants_revoked(call, NULL);

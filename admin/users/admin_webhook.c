@@ -19,8 +19,6 @@
 #include "cluster/services/object/object_rpc.h"
 #include "proto/auth/address.h"
 #include "replication/apply/chat/apply_server_message.h"
-#include "replication/raft/level.h"
-#include "replication/read/read_node.h"
 #include "replication/read/read_removal.h"
 #include "replication/read/read_room.h"
 #include "replication/read/read_team.h"
@@ -184,9 +182,8 @@ static bool webhook_stage_removal(struct object_edit *edit)
     const Admin__Webhook *former = edit->former;
 
     (void)object_edit_put(edit);
-    if (read_node_has_level(edit->view, LEVEL_WEBHOOK_STATUS))
-        object_batch_delete(edit->batch, &kinds_webhook_status, span_text(former->uuid))
-            ->is_required = false;
+    object_batch_delete(edit->batch, &kinds_webhook_status, span_text(former->uuid))
+        ->is_required = false;
     return true;
 }
 
@@ -198,9 +195,6 @@ static bool webhook_stage(struct object_edit *edit)
 
     if (!hook)
         return webhook_stage_removal(edit);
-    if (!read_node_has_level(edit->view, LEVEL_WEBHOOKS))
-        return object_value_fail(&edit->error, RPC_STATUS_FAILED_PRECONDITION, NULL,
-                                 "webhooks are not available until all nodes are upgraded");
     strbuf_printf(&occupant, "room/%s" APPLY_SERVER_MESSAGE_MARK, hook->name);
     if (address_parse_in(strbuf_span(&occupant), edit->arena, &address) < 0)
         return object_value_fail(&edit->error, RPC_STATUS_INVALID_ARGUMENT, NULL,

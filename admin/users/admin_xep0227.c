@@ -14,10 +14,8 @@
 #include "presenced/admin/v1/admin.rpc.h"
 #include "proto/auth/address.h"
 #include "replication/apply/user/apply_roster.h"
-#include "replication/raft/level.h"
 #include "replication/read/read.h"
 #include "replication/read/read_history.h"
-#include "replication/read/read_node.h"
 #include "replication/read/read_source.h"
 #include "replication/replica.h"
 
@@ -140,14 +138,11 @@ static void xep0227_call_describe(struct strbuf *out, const Store__Command *comm
     }
 }
 
-static const char *xep0227_call_reason(const Store__Command *command,
-                                       const Store__Result *result)
+static const char *xep0227_call_reason(const Store__Result *result)
 {
-    if (result->outcome != STORE__RESULT__OUTCOME__MALFORMED)
-        return result->reason[0] ? result->reason : "the store refused it";
-    return command->body_case == STORE__COMMAND__BODY_MESSAGE_PUT
-               ? "importing messages needs the new version on every node"
-               : "a name or value is empty, too long, or has a forbidden character";
+    if (result->outcome == STORE__RESULT__OUTCOME__MALFORMED)
+        return "a name or value is empty, too long, or has a forbidden character";
+    return result->reason[0] ? result->reason : "the store refused it";
 }
 
 /* 0 for a command that only stores the digest of an item which is present. */
@@ -178,7 +173,7 @@ static void xep0227_call_applied(int rc, const Store__Result *result, void *arg)
         if (!restore->has_account)
             restore->account_outcome = result->outcome;
         xep0227_call_describe(&why, step->command);
-        strbuf_printf(&why, ": %s", xep0227_call_reason(step->command, result));
+        strbuf_printf(&why, ": %s", xep0227_call_reason(result));
         restore->refused[restore->refused_count++] =
             arena_text(&restore->call->arena, strbuf_span(&why));
     }
@@ -218,12 +213,12 @@ static void xep0227_call_fold_digests(const struct admin_hooks_restore *piece,
 
 /* Moves contacts into the command that creates the account, which costs far less than a command
  * for each. A bad one keeps its command, so that it is refused by name. */
-static void xep0227_call_fold_contacts(struct admin_hooks_restore *piece, uint32_t level)
+static void xep0227_call_fold_contacts(struct admin_hooks_restore *piece)
 {
     Store__Command *account = piece->command_count ? piece->commands[0] : NULL;
     size_t kept = 1;
     if (!piece->is_new || !account || account->body_case != STORE__COMMAND__BODY_USER_PUT ||
-        account->n_sources > 0 || level < LEVEL_IMPORTED_ROSTERS)
+        account->n_sources > 0)
         return;
     Store__UserPut *put = account->user_put;
     put->contacts = arena_zeroed(piece->arena, RESTORE_CONTACTS_MAX * sizeof(void *));
@@ -240,7 +235,7 @@ static void xep0227_call_fold_contacts(struct admin_hooks_restore *piece, uint32
         account->sources[account->n_sources++] = c->sources[0];
     }
     piece->command_count = kept;
-    if (account->n_sources > 0 && level >= LEVEL_IMPORTED_LISTS)
+    if (account->n_sources > 0)
         xep0227_call_fold_digests(piece, account);
 }
 
@@ -296,11 +291,6 @@ static void admin_xep0227_restore(struct rpc_call *call,
     piece->xml = span_of(request->xml.data, request->xml.len);
     if (!xep0227_call_find_user(call, request, piece))
         return;
-    uint32_t level = 0;
-    if (read_node_level(piece->view, &level) < 0)
-        level = 0;
-    piece->places_history = level >= LEVEL_IMPORTED_HISTORY;
-    piece->keeps_digests = level >= LEVEL_PARTIAL_RESTORE;
     const int read_rc =
         services->hooks->read_piece ? services->hooks->read_piece(piece) : ERR_PROTOCOL;
     if (read_rc < 0) {
@@ -309,7 +299,7 @@ static void admin_xep0227_restore(struct rpc_call *call,
                       read_rc == ERR_TOO_BIG ? "too large or nested too deeply" : "malformed");
         return;
     }
-    xep0227_call_fold_contacts(piece, level);
+    xep0227_call_fold_contacts(piece);
     restore->call = call;
     restore->has_account = !piece->is_new || request->is_dry_run;
     restore->refused = arena_zeroed(

@@ -26,9 +26,8 @@
 #include "cluster/transfer/file_store.h"
 #include "presenced/admin/v1/partial_restore.rpc.h"
 #include "replication/raft/command.h"
-#include "replication/raft/level.h"
 #include "replication/read/read.h"
-#include "replication/read/read_node.h"
+#include "replication/read/read_backup.h"
 #include "replication/replica.h"
 #include "replication/snapshot/backup_copy.h"
 #include "replication/state/statedb.h"
@@ -222,9 +221,6 @@ static bool partial_may_begin(struct rpc_call *call, const Admin__BeginPartialRe
     else if (r->backup->format > 1 + COMMAND_LEVEL)
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "update presenced",
                       "the backup was created by a newer version, %s", r->backup->version);
-    else if (!read_node_has_level(services_context_view(call), LEVEL_PARTIAL_RESTORE))
-        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "finish the upgrade",
-                      "restoring a part of a backup needs the new version on every node");
     else
         return services_propose_has_quorum(call);
     return false;
@@ -270,7 +266,7 @@ static void partial_begin(struct rpc_call *call,
         .live = services_context_view(call),
         .since_us = request->since_us,
         .until_us = request->until_us ? request->until_us : UINT64_MAX,
-        .lacks_erasures = request->backup->format <= LEVEL_IMPORTED_HISTORY,
+        .lacks_erasures = read_backup_lacks_erasures(request->backup->format),
         .now_us = monoclock_wall_us(),
         .live_index = replica_applied(p->services->replica),
         .archive_days = settings.archive_days,

@@ -103,8 +103,7 @@ bool link_server_requires_secret(struct rpc_call *call);
 
 /* "NAME at ADDRESS" of a duplicate that was refused and may still run; or "". */
 const char *link_server_duplicate(const struct link_server *s);
-/* The same for a removed node that calls repeatedly. Releases before 0.5.0 do, and keep
- * serving. */
+/* The same for a removed node that calls repeatedly. */
 const char *link_server_removed(const struct link_server *s);
 
 /* Closes the connections of nodes that are no longer accepted. */

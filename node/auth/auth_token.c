@@ -128,7 +128,7 @@ static bool token_is_local_oauth(const struct token_check *check)
 }
 
 /* Whether the application user, the OAuth client and the key that the token comes from are
- * still the same. Session keys of 0.2.0 record only the application user's name. */
+ * still the same. */
 static bool token_has_origin(struct token_check *check)
 {
     const struct jwt_claims *claims = &check->token->claims;
@@ -139,8 +139,7 @@ static bool token_has_origin(struct token_check *check)
             auth_account_find(check->view, AUTH_ACCOUNT_APPLICATION,
                               span_text(claims->application), check->arena, &other);
         return check->store_rc == 1 && other.is_im_enabled &&
-               (!claims->application_index ||
-                claims->application_index == other.credentials_index);
+               claims->application_index == other.credentials_index;
     }
     if (strcmp(claims->source_key, AUTH_TOKEN_SOURCE_UDS) == 0 &&
         check->type != JWT_TOKEN_ACCESS)

@@ -24,10 +24,8 @@
 #include "replication/apply/peer/apply_compare_state.h"
 #include "replication/apply/peer/apply_inbound.h"
 #include "replication/apply/refusal.h"
-#include "replication/raft/level.h"
 #include "replication/read/read_compliance.h"
 #include "replication/read/read_identity.h"
-#include "replication/read/read_node.h"
 #include "replication/read/read_peer_room.h"
 #include "replication/read/read_wall.h"
 #include "replication/read/routing.h"
@@ -80,7 +78,6 @@ struct peering_inbound {
     struct scheduler_task task;
     int64_t behind_us; /* how far the peer's clock is behind ours */
     uint32_t busy[INBOUND_SLOTS], deferred[INBOUND_SLOTS];
-    struct strbuf early;  /* the last description, packed, if it came below level 3 */
     struct strbuf spread; /* concatenated packed frames of presence and events */
     Peering__Ack ack;
     bool has_version, is_input_over;
@@ -322,7 +319,6 @@ static void inbound_advance(struct peering_inbound *s)
     struct peering_context *context = s->context;
     scheduler_cancel(context->worker, &s->task);
     strbuf_done(&s->spread);
-    strbuf_done(&s->early);
     free(s);
     peering_context_release(context);
 }
@@ -341,17 +337,6 @@ static void inbound_prepare(struct peering_inbound *s, struct inbound_op *op,
     const struct peering_context *c = s->context;
     const char *fault = peering_item_fault(op->item);
 
-    if (!fault && op->item->body_case == PEERING__ITEM__BODY_MOVE &&
-        !read_node_has_level(c->view, LEVEL_DEVICE_PASSWORDS))
-        op->item->move->device_passwords.len = 0; /* the user arrives without them */
-    if (!fault && op->item->body_case == PEERING__ITEM__BODY_ROOM_UPDATE &&
-        !read_node_has_level(c->view, LEVEL_PEER_WITHDRAWALS))
-        op->item->room_update->withdrawal = NULL; /* its number still counts */
-    if (!fault && !read_node_has_level(c->view, LEVEL_PEER_FEATURES) &&
-        (peering_item_needs_level(op->item, LEVEL_PEER_FEATURES) ||
-         (!read_node_has_level(c->view, LEVEL_PEER_ROOMS) &&
-          !peering_item_downgrade(op->item))))
-        fault = "an item needs a release that not all nodes run";
     if (fault) {
         inbound_refuse(s, fault);
         return;
@@ -407,20 +392,16 @@ static void inbound_describe(struct peering_inbound *s, const Peering__Frame *fr
     change.peer_id = s->peer;
     Store__PeerChange stored = change;
     change.cluster = frame->cluster;
-    if (read_node_has_level(s->context->view, LEVEL_PEER_AUTHORITIES)) {
-        change.authorities = frame->authorities;
-        change.mesh = peer_mesh_accept(frame->mesh, &arena);
-    }
-    if (read_node_has_level(s->context->view, LEVEL_PEER_FEATURES))
-        change.features = frame->features;
+    change.authorities = frame->authorities;
+    change.mesh = peer_mesh_accept(frame->mesh, &arena);
+    change.features = frame->features;
     stored.features = row ? row->features : NULL;
     stored.cluster = row ? row->cluster : NULL;
     stored.authorities = row ? row->authorities : NULL;
     stored.mesh = row ? row->mesh : NULL;
     rpc_message_pack(&change.base, &given);
     rpc_message_pack(&stored.base, &known);
-    if (read_node_has_level(s->context->view, LEVEL_WALLS))
-        change.walls = frame->walls;
+    change.walls = frame->walls;
     if (span_equal(strbuf_span(&known), strbuf_span(&given)) &&
         (change.walls ? read_wall_digest(change.walls) : 0) == (row ? row->walls_digest : 0))
         return;
@@ -437,36 +418,13 @@ static void inbound_resume(struct peering_inbound *s, const Peering__Frame *fram
     Store__PeerChange change = STORE__PEER_CHANGE__INIT;
 
     s->ack.committed = queue ? queue->received : 0;
-    if (frame->acknowledged <= s->ack.committed ||
-        !read_node_has_level(s->context->view, LEVEL_PEER_COMPARISON))
+    if (frame->acknowledged <= s->ack.committed)
         return;
     change.step = STORE__PEER_CHANGE__STEP__SYNC;
     change.peer_id = s->peer;
     change.acknowledged = frame->acknowledged;
     s->proposals++;
     peering_context_propose(s->context, &change, inbound_described, s);
-}
-
-/* What this cluster could not store below level 3 must precede the first item that needs it. */
-static void inbound_follow_description(struct peering_inbound *s, const Peering__Frame *frame,
-                                       struct span packed)
-{
-    if (!frame->cluster && s->early.size == 0)
-        return;
-    CLEANUP(arena_done) struct arena arena = {0};
-    const bool has_level = read_node_has_level(s->context->view, LEVEL_PEER_AUTHORITIES);
-    ProtobufCMessage *early = NULL;
-
-    if (frame->cluster)
-        inbound_describe(s, frame);
-    else if (!has_level)
-        return;
-    else if (rpc_message_unpack(&peering__frame__descriptor, strbuf_span(&s->early), &arena,
-                                &early) == 0)
-        inbound_describe(s, (const Peering__Frame *)early);
-    strbuf_clear(&s->early);
-    if (!has_level && frame->authorities)
-        strbuf_add(&s->early, packed);
 }
 
 /* Ends the stream and returns NULL if the frame is rejected. */
@@ -534,12 +492,11 @@ static void inbound_take_frame(struct peering_inbound *s, struct span packed)
     s->is_recording = read_compliance_is_on(s->context->view);
     s->size += frame->size = packed.size;
     s->snapshot = frame->frame->snapshot;
-    inbound_follow_description(s, frame->frame, packed);
+    if (frame->frame->cluster)
+        inbound_describe(s, frame->frame);
     metric_add(s->context->received, (int64_t)frame->frame->n_items);
     Peering__Addressee *const *to = frame->frame->addressees;
     size_t left = frame->frame->n_addressees;
-    if (left > 0 && !read_node_has_level(s->context->view, LEVEL_ACCOUNT_IDS))
-        left = 0;
     for (size_t i = 0; i < frame->frame->n_items; i++) {
         const uint64_t position = frame->frame->items[i]->position;
         inbound_append(s, frame, frame->frame->items[i]);

@@ -14,9 +14,6 @@
 #include "proto/xmpp/core/xmpp_ns.h"
 #include "proto/xmpp/im/message_class.h"
 #include "replication/apply/peer/apply_inbound.h"
-#include "replication/raft/command.h"
-#include "replication/raft/command_level.h"
-#include "replication/raft/level.h"
 #include "replication/read/read_compliance.h"
 #include "replication/read/read_conversation.h"
 #include "replication/read/routing.h"
@@ -238,43 +235,6 @@ bool peering_item_is_list_event(const Peering__Item *item)
     return item->body_case == PEERING__ITEM__BODY_EVENT &&
            strcmp(item->event->node, READ_CONVERSATION_ROOMS) == 0 && item->event->n_to == 1 &&
            strcmp(item->event->from, item->event->to[0]) == 0 && item->event->payload.len == 0;
-}
-
-bool peering_item_needs_level(Peering__Item *item, uint32_t level)
-{
-    Store__PeerChange change = STORE__PEER_CHANGE__INIT;
-
-    change.item = item;
-    return command_level(STORE_COMMAND(PEER_CHANGE, peer_change, &change)) >= level;
-}
-
-/* Below level 3, a mirror shows every occupant. */
-static void item_downgrade_room(Store__RoomConfig *config, Store__RoomOccupantRow *occupant)
-{
-    if (config)
-        config->hidden_roles = config->large_above = 0;
-    if (occupant) {
-        occupant->is_hidden = false;
-        occupant->n = occupant->epoch = 0;
-    }
-}
-
-bool peering_item_downgrade(Peering__Item *item)
-{
-    if (item->body_case == PEERING__ITEM__BODY_ROOM_REQUEST)
-        return !item->room_request->is_reset;
-    if (item->body_case != PEERING__ITEM__BODY_ROOM_UPDATE)
-        return !item->position || !peering_item_needs_level(item, LEVEL_PEER_COMPARISON);
-    Peering__RoomUpdate *update = item->room_update;
-    update->sequence = update->sent_us = update->request = 0;
-    item_downgrade_room(update->config, NULL);
-    for (size_t i = 0; i < update->n_recipients; i++)
-        item_downgrade_room(NULL, update->recipients[i]);
-    if (update->event) {
-        update->event->is_fault = update->event->was_shown = false;
-        item_downgrade_room(update->event->config, update->event->occupant);
-    }
-    return update->digest == 0;
 }
 
 /* The message of a stanza, a room request or a room update, or NULL. */

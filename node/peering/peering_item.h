@@ -21,9 +21,6 @@ const char *peering_item_fault(Peering__Item *item);
 /* The same for the fields of any message from a peer. */
 const char *peering_item_message_fault(ProtobufCMessage *message);
 
-/* Whether a command with the item needs at least this level. */
-bool peering_item_needs_level(Peering__Item *item, uint32_t level);
-
 /* Whether it tells a user of the receiver that a room has entered or left the conversation
  * list. Such an event is in the user's own name, and has no payload. */
 bool peering_item_is_list_event(const Peering__Item *item);
@@ -33,10 +30,6 @@ Peering__DirectoryPage *peering_item_directory(const Peering__Item *item);
 
 /* The address in whose name a stanza, subscription, presence or event is sent; otherwise "". */
 const char *peering_item_sender(const Peering__Item *item);
-
-/* Clears the fields of a room item that need command level 3, for a cluster without it. Returns
- * false if the item needs that level all the same, and must be skipped. */
-bool peering_item_downgrade(Peering__Item *item);
 
 /* Corrects a valid item's time of sending by how far the peer's clock is behind ours. A
  * subscription that has waited gets it as a delay element (XEP-0203). */

@@ -25,8 +25,6 @@
 #include "node/peering/peering_outbound.h"
 #include "node/peering/peering_pace.h"
 #include "proto/rpc/rpc_message.h"
-#include "replication/raft/level.h"
-#include "replication/read/read_node.h"
 #include "replication/read/read_peer.h"
 
 enum {
@@ -425,8 +423,7 @@ static void peering_link_step(struct peering_link *l)
     l->is_bulk_due &= budget == 0;
     if (!budget || !peering_bulk_next(&l->bulk, l->context, l->outbound.peer, &arena, &change))
         return;
-    if (read_node_has_level(l->context->view, LEVEL_PEER_BULK))
-        change.bulk_size = budget;
+    change.bulk_size = budget;
     l->is_stepping = true;
     l->step_us = monoclock_us();
     peering_link_propose(l, &change, change.step, peering_link_stepped);

@@ -263,7 +263,6 @@ struct outbound_filling {
     Peering__Frame *frame;
     struct arena *arena;
     size_t size;
-    bool is_current;   /* read_peer_is_current() */
     bool has_features; /* read_peer_has_features() */
 };
 
@@ -333,8 +332,6 @@ static bool outbound_take_durable(struct outbound_filling *f, const Store__PeerO
         outbound_describe_room(f->outbound->context, item->room_update, f->arena);
     if (failed_read_since(f->read_mark)) /* the peer would keep the incomplete item */
         return false;
-    if (!f->is_current && !peering_item_downgrade(item))
-        item->body_case = PEERING__ITEM__BODY__NOT_SET; /* the peer skips its position */
     if (row->is_bulk ||
         (item->body_case == PEERING__ITEM__BODY_DIRECTORY && item->directory->is_range)) {
         f->outbound->bulk_size += peering__item__get_packed_size(item);
@@ -362,7 +359,6 @@ void peering_outbound_fill(struct peering_outbound *o, Peering__Frame *frame,
     const Store__PeerRow *peer =
         has_durable ? read_peer(o->context->view, o->peer, arena) : NULL;
     f.has_features = read_peer_has_features(peer);
-    f.is_current = peer && read_peer_is_current(peer);
     if (has_durable)
         READ_EACH (read_peer_outbox, it, o->context->view, o->peer, o->sent, arena, NULL)
             if (!outbound_take_durable(&f, it.row, it.size))

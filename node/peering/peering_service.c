@@ -27,8 +27,6 @@
 #include "node/peering/peering_server.h"
 #include "node/peering/peering_uploads.h"
 #include "proto/rpc/rpc_message.h"
-#include "replication/raft/level.h"
-#include "replication/read/read_node.h"
 #include "replication/read/read_peer.h"
 #include "replication/read/read_wall.h"
 #include "replication/replica.h"
@@ -147,8 +145,7 @@ static void service_announce(struct peering_service *s, const Store__PeeringRow 
                       (unsigned)where->port, err_name(s->listen_rc));
     own.node_id = s->context.node_id;
     own.endpoint = peer_info_endpoint(s->context.node, arena);
-    if (read_node_has_level(s->context.view, LEVEL_PEER_FEATURES))
-        own.ports = peer_info_ports(s->context.node, own.endpoint, arena);
+    own.ports = peer_info_ports(s->context.node, own.endpoint, arena);
     own.error = arena_text(arena, strbuf_span(&error));
     rpc_message_pack(&own.base, &wanted);
     for (size_t i = 0; i < identity->n_endpoints; i++)
@@ -162,7 +159,7 @@ static void service_announce(struct peering_service *s, const Store__PeeringRow 
 /* Every node gets a peer's heartbeats. The leader records when they stop, and when they resume.
  */
 static void service_watch_silence(struct peering_service *s, const Store__PeerRow *row,
-                                  bool may_record)
+                                  bool is_leader)
 {
     Store__PeerChange change = STORE__PEER_CHANGE__INIT;
     Store__PeerSilence silence = STORE__PEER_SILENCE__INIT;
@@ -172,7 +169,7 @@ static void service_watch_silence(struct peering_service *s, const Store__PeerRo
     const bool is_silent = quiet_ms >= s->context.outage_ms || (row->silence && !is_heard);
 
     metric_set(peer_status_heard(row->name), (double)heard_us / 1000000);
-    if (!may_record || row->is_removing || is_silent == (row->silence != NULL))
+    if (!is_leader || row->is_removing || is_silent == (row->silence != NULL))
         return;
     silence.heard_us = is_silent ? heard_us : 0;
     silence.noticed_us = is_silent ? monoclock_wall_us() : 0;
@@ -265,13 +262,10 @@ static void service_measure(struct peering_service *s, const struct read_peer_li
 
 /* ---- The service ------------------------------------------------------------------------ */
 
-/* NULL while a node has an earlier release. */
 static Peering__Features *service_features(const struct statedb_view *view,
                                            struct cluster_settings_federation *settings,
                                            struct arena *arena)
 {
-    if (!read_node_has_level(view, LEVEL_PEER_FEATURES))
-        return NULL;
     Peering__Features *features = arena_zeroed(arena, sizeof(*features));
     const Store__FederationRow *row = settings->is_enabled && settings->is_with_peers
                                           ? read_peer_federation(view, arena)
@@ -304,8 +298,7 @@ static void service_load(struct peering_service *s, bool has_links, struct arena
         info.cluster = peer_info_own(c->view, arena);
         info.mesh = info.authorities ? peer_mesh_own(c->view, arena) : NULL;
         info.features = service_features(c->view, &settings.federation, arena);
-        if (read_node_has_level(c->view, LEVEL_WALLS))
-            info.walls = read_wall_own(c->view, arena);
+        info.walls = read_wall_own(c->view, arena);
     }
     strbuf_clear(&c->info);
     rpc_message_pack(&info.base, &c->info);
@@ -331,11 +324,9 @@ static void service_ticked(struct wheel_timer *timer, void *arg)
     if (s->is_listener) {
         service_listen(s);
         service_announce(s, identity, &arena);
-        const bool may_record =
-            status.is_leader && read_node_has_level(c->view, LEVEL_PEER_AUTHORITIES);
         for (size_t i = 0; i < peers.count; i++)
-            service_watch_silence(s, peers.rows[i], may_record);
-        if (may_record && s->ticks % SERVICE_AUTHORITY_TICKS == 0)
+            service_watch_silence(s, peers.rows[i], status.is_leader);
+        if (status.is_leader && s->ticks % SERVICE_AUTHORITY_TICKS == 0)
             service_renew_authority(s, identity, &peers, &arena);
     }
     if (s->server)

@@ -22,8 +22,6 @@ struct xep0227_import {
     bool is_new;                     /* the first command creates the user */
     bool is_merge;                   /* leave out what the user already has */
     bool is_dry_run;                 /* earlier pieces were not stored */
-    bool places_history;             /* the cluster has LEVEL_IMPORTED_HISTORY */
-    bool keeps_digests;              /* and LEVEL_PARTIAL_RESTORE (import_merge.h) */
     bool with_deleted;               /* a merge also adds what was deleted here */
 
     Store__Command **commands;
@@ -36,7 +34,6 @@ struct xep0227_import {
     size_t deleted; /* and those that it left out because they were deleted */
 
     struct hashmap seen; /* used during the call; see import_output.h */
-    uint64_t archive_end_us;
     Store__SourceRow *digest;
     Store__SourceRow *contact_digests; /* read_source_item(); NULL until it is read */
 };

@@ -316,16 +316,6 @@ int read_archive(const struct statedb_view *view, struct span user,
     return 0;
 }
 
-int read_archive_end(const struct statedb_view *view, struct span user, uint64_t *ret_us)
-{
-    struct archive_range r = {.view = view, .user = user, .low = 1, .high = UINT64_MAX - 1};
-    CLEANUP(arena_done) struct arena arena = {0};
-    uint64_t index = 0;
-
-    const int rc = archive_find_parts(&r, &arena);
-    return rc < 0 ? rc : archive_scan_edge(&r, true, &index, ret_us);
-}
-
 static int archive_find_at(const struct statedb_view *view, struct span address,
                            struct archive_at at, struct read_archive_position *ret_position)
 {

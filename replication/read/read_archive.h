@@ -61,9 +61,6 @@ int read_archive(const struct statedb_view *view, struct span user,
                  const struct read_archive_query *query, read_archive_fn each, void *arg,
                  bool *ret_is_complete);
 
-/* Returns 1 with the timestamp of the last live row; 0 if there is none; or an error. */
-int read_archive_end(const struct statedb_view *view, struct span user, uint64_t *ret_us);
-
 struct read_archive_position {
     uint64_t index;
     uint64_t stamp_us;  /* that orders it; of a spooled message, when it was committed */

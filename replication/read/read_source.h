@@ -18,8 +18,7 @@ enum {
         4096, /* rows of a contact list; a longer one is noted only in part */
 };
 
-#define READ_SOURCE_OLDER   "a newer dump was migrated already"
-#define READ_SOURCE_UPGRADE "changes are applied once every node has the new version"
+#define READ_SOURCE_OLDER "a newer dump was migrated already"
 
 void read_source_key(struct strbuf *key, uint32_t group, const Store__SourceRow *row);
 uint64_t read_source_digest(struct span text);

@@ -138,11 +138,6 @@ void backup_api_record(struct rpc_call *call, const Admin__RecordBackupRequest *
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL, "taken_us is required");
         return;
     }
-    if (!object_store_is_writable(services_context_view(call))) {
-        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "finish the upgrade",
-                      "a node is too old to record backups");
-        return;
-    }
     record.name = arena_text(&call->arena, SPAN(BACKUP_STATE_RECORD_NAME));
     record.taken_us =
         MIN(MAX(request->taken_us, backup_state_manual_us(services_context_view(call))),

@@ -5,7 +5,6 @@
 #include "cluster/services/backup/backup_state.h"
 #include "cluster/services/repository/target_s3.h"
 #include "cluster/services/repository/target_sftp.h"
-#include "replication/raft/level.h"
 #include "replication/read/read_node.h"
 
 #define INVALID(edit, hint, ...)                                                               \
@@ -43,17 +42,6 @@ static bool rules_check_target(struct object_edit *edit, const Admin__BackupSche
     }
     if (problem)
         return INVALID(edit, NULL, "%s", problem);
-    /* An older node would fail the runs that it takes, and would not know the key as secret. */
-    if ((location.kind == TARGET_S3 || s->s3_secret_key[0]) &&
-        !read_node_has_level(edit->view, LEVEL_S3_BACKUPS))
-        return object_value_fail(&edit->error, RPC_STATUS_FAILED_PRECONDITION,
-                                 "finish the upgrade",
-                                 "an S3 target needs release 0.4.0 or later on every node");
-    if ((s->s3_credentials_path[0] || s->s3_encryption[0]) &&
-        !read_node_has_level(edit->view, LEVEL_S3_OPTIONS))
-        return object_value_fail(
-            &edit->error, RPC_STATUS_FAILED_PRECONDITION, "finish the upgrade",
-            "s3_credentials_path and s3_encryption need release 0.5.0 or later on every node");
     if (s->s3_credentials_path[0] && s->s3_credentials_path[0] != '/')
         return INVALID(edit, NULL, "s3_credentials_path must be an absolute path on the nodes");
     if (location.kind == TARGET_SFTP && !s->sftp_password[0] && !s->private_key[0])

@@ -11,10 +11,8 @@
 #include "proto/auth/address.h"
 #include "proto/rpc/object/kinds_ldap.h"
 #include "replication/apply/user/apply_address.h"
-#include "replication/raft/level.h"
 #include "replication/read/read.h"
 #include "replication/read/read_device_password.h"
-#include "replication/read/read_node.h"
 
 /* ---- Deriving --------------------------------------------------------------------------- */
 
@@ -85,21 +83,12 @@ static bool rename_set_address(struct object_edit *edit, const char *text)
 
 /* ---- Renaming --------------------------------------------------------------------------- */
 
-bool directory_address_can_rename(const struct statedb_view *view)
-{
-    return read_node_has_level(view, LEVEL_RENAMES);
-}
-
 static bool rename_is_allowed(struct object_edit *edit)
 {
     const Admin__EndUser *user = edit->object, *former = edit->former;
     const Admin__LdapDirectory *directory = NULL;
     struct read_address_periods periods;
 
-    if (!directory_address_can_rename(edit->view))
-        return object_value_fail(&edit->error, RPC_STATUS_FAILED_PRECONDITION,
-                                 "presencectl node list shows the versions",
-                                 "a rename needs the new version on every node");
     (void)read_address_own(edit->view, span_text(former->address), edit->arena, &periods);
     if (periods.count > APPLY_ADDRESS_RENAMES_MAX)
         return object_value_fail(&edit->error, RPC_STATUS_RESOURCE_EXHAUSTED, NULL,

@@ -23,9 +23,6 @@ const char *directory_address_derive(const struct statedb_view *view,
 bool directory_address_is_derived(const Admin__EndUser *user, const char *address,
                                   struct arena *arena);
 
-/* Whether every node can apply a rename. */
-bool directory_address_can_rename(const struct statedb_view *view);
-
 /* For the stage hook: assigns the address of a new user, or checks a changed one. The user ID,
  * mail address, directory URI and UPN follow a rename if they would keep the former address
  * taken. */

@@ -16,8 +16,6 @@
 #include "cluster/services/directory/directory_user_rpc.h"
 #include "cluster/services/directory/phone_credential.h"
 #include "proto/auth/search_words.h"
-#include "replication/raft/level.h"
-#include "replication/read/read_node.h"
 #include "replication/read/read_source.h"
 
 static bool change_apply_template(struct object_edit *edit, Admin__EndUser *user)
@@ -194,10 +192,6 @@ bool directory_change_stage(struct object_edit *edit)
         return object_value_fail(
             &edit->error, RPC_STATUS_INVALID_ARGUMENT, NULL,
             "the user ID \"%.200s\" has a character that no IM address can hold", user->name);
-    if (user->not_moved && !read_node_has_level(edit->view, LEVEL_MIGRATION_SOURCES))
-        return object_value_fail(&edit->error, RPC_STATUS_FAILED_PRECONDITION,
-                                 "finish the upgrade",
-                                 "not_moved needs release 0.4.0 or later on every node");
     if (!directory_ldap_stage(edit) || (!edit->former && !change_apply_template(edit, user)) ||
         !directory_address_stage(edit))
         return false;

@@ -82,7 +82,7 @@ void directory_grant_stage_password(const struct statedb_view *view, struct obje
     struct cluster_settings settings;
 
     cluster_settings_get(&settings, view);
-    if (settings.oauth_enabled && object_store_is_writable(view))
+    if (settings.oauth_enabled)
         grant_revocation_stage_export(batch, user, "");
 }
 

@@ -5,10 +5,8 @@
 #include "base/util/utf8.h"
 #include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/directory/directory_user.h"
-#include "replication/raft/level.h"
 #include "replication/read/read.h"
 #include "replication/read/read_item.h"
-#include "replication/read/read_node.h"
 #include "replication/read/read_peer.h"
 #include "replication/read/read_privacy.h"
 #include "replication/read/read_wall.h"
@@ -146,12 +144,6 @@ const Store__Person *directory_profile_person(const struct statedb_view *view,
     if (user->mail[0])
         shown->email = profile_cut(span_text(user->mail), arena);
     return shown;
-}
-
-enum cluster_settings_visibility directory_profile_roster_mode(const struct statedb_view *view)
-{
-    return read_node_has_level(view, LEVEL_ROSTER_NAMES) ? directory_profile_visibility(view)
-                                                         : CLUSTER_SETTINGS_VISIBILITY_OFF;
 }
 
 static const char *profile_attribute(const Peering__DirectoryEntry *entry, const char *name)

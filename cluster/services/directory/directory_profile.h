@@ -53,8 +53,6 @@ const Store__Person *directory_profile_person(const struct statedb_view *view,
                                               const Admin__EndUser *user,
                                               const Store__Person *person, struct arena *arena);
 
-/* The visibility of roster names: off until all nodes follow their changes. */
-enum cluster_settings_visibility directory_profile_roster_mode(const struct statedb_view *view);
 /* The name that the directory supplies for a contact, who may be a peer's user; or empty.
  * is_subscribed: the user sees the contact's presence. */
 struct span directory_profile_roster_name(const struct statedb_view *view,

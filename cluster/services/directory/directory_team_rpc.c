@@ -17,9 +17,7 @@
 #include "replication/apply/refusal.h"
 #include "replication/apply/user/apply_team.h"
 #include "replication/raft/command.h"
-#include "replication/raft/level.h"
 #include "replication/read/read_account.h"
-#include "replication/read/read_node.h"
 #include "replication/read/read_removal.h"
 #include "replication/read/read_team.h"
 #include "replication/read/read_version.h"
@@ -127,22 +125,13 @@ static void team_answer(struct rpc_call *call)
     rpc_call_finish(call, &team->base);
 }
 
-/* Call before users leave a team. Warns if it is on hold, or fails the call if the hold would
- * end for them. */
-static bool team_may_lose_users(struct rpc_call *call, const char *name)
+/* Call before users leave a team. */
+static void team_warn_of_hold(struct rpc_call *call, const char *name)
 {
     const Admin__Team *team = team_read(call, name);
-    if (!team || team->users == 0 || strcmp(team->archive, "hold") != 0)
-        return true;
-    if (read_node_has_level(services_context_view(call), LEVEL_TEAM_LINKS)) {
+    if (team && team->users > 0 && strcmp(team->archive, "hold") == 0)
         call->warning = "the team's former users stay on hold, until presencectl archive keep "
                         "releases each of them";
-        return true;
-    }
-    rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,
-                  "finish the upgrade, or release the hold",
-                  "until all nodes are upgraded, no user can leave a team that is on hold");
-    return false;
 }
 
 static void team_changed(struct rpc_call *call, const Store__Result *result)
@@ -156,9 +145,9 @@ static void team_changed(struct rpc_call *call, const Store__Result *result)
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "presencectl user show USER",
                       "a user is already in the maximum number of teams; nothing was changed");
     } else if (result->outcome != STORE__RESULT__OUTCOME__DONE) {
-        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL,
-                      "a team name has 1 to 512 bytes (64 until all nodes are upgraded), and "
-                      "one call changes at most 1,000 users");
+        rpc_call_fail(
+            call, RPC_STATUS_INVALID_ARGUMENT, NULL,
+            "a team name has 1 to 512 bytes, and one call changes at most 1,000 users");
     } else {
         team_answer(call);
     }
@@ -175,9 +164,10 @@ static void directory_team_rpc_change(struct rpc_call *call,
     if (!change.joining)
         return;
     change.leaving = directory_account_jids(call, request->leaving, request->n_leaving);
-    if (!change.leaving ||
-        (request->n_leaving > 0 && !team_may_lose_users(call, request->team)))
+    if (!change.leaving)
         return;
+    if (request->n_leaving > 0)
+        team_warn_of_hold(call, request->team);
     services_propose_expect(call, STORE__PRECONDITION__KIND__TEAM, request->team,
                             request->version);
     team_propose(call, team_begin_edit(call, change), team_changed);
@@ -223,8 +213,7 @@ static void team_remove_next(struct rpc_call *call)
 static void directory_team_rpc_remove(struct rpc_call *call,
                                       const Admin__RemoveTeamRequest *request)
 {
-    if (!team_may_lose_users(call, request->team))
-        return;
+    team_warn_of_hold(call, request->team);
     struct team_removal *removal = arena_zeroed(&call->arena, sizeof(*removal));
     *removal = (struct team_removal){.team = request->team,
                                      .answer = ADMIN__REMOVE_TEAM_RESPONSE__INIT};
@@ -244,18 +233,13 @@ static void directory_team_rpc_remove(struct rpc_call *call,
 
 /* ---- LDAP groups and roles -------------------------------------------------------------- */
 
-/* The team for a change that needs links or roles. On error, fails the call. */
-static const Admin__Team *team_for_links(struct rpc_call *call, const char *name)
+/* Fails the call if there is no such team. */
+static const Admin__Team *team_require(struct rpc_call *call, const char *name)
 {
     const Admin__Team *team = team_read(call, name);
     if (!team)
         team_fail_unknown(call, name);
-    else if (!read_node_has_level(services_context_view(call), LEVEL_TEAM_LINKS))
-        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "presencectl cluster status",
-                      "teams have no links or roles until all nodes are upgraded");
-    else
-        return team;
-    return NULL;
+    return team;
 }
 
 static void team_step_applied(struct rpc_call *call, const Store__Result *result)
@@ -298,7 +282,7 @@ static bool team_shares_scim_source(const Admin__Team *team, const Admin__Team *
 static void directory_team_rpc_link(struct rpc_call *call,
                                     const Admin__LinkTeamRequest *request)
 {
-    const Admin__Team *other = team_for_links(call, request->other);
+    const Admin__Team *other = team_require(call, request->other);
     if (!other) /* the call has ended */
         return;
     const Admin__Team *team = team_read(call, request->team);
@@ -394,7 +378,7 @@ static void team_begin_separation(struct rpc_call *call, struct team_edit edit)
 static void directory_team_rpc_unlink(struct rpc_call *call,
                                       const Admin__UnlinkTeamRequest *request)
 {
-    const Admin__Team *team = team_for_links(call, request->team);
+    const Admin__Team *team = team_require(call, request->team);
     Store__TeamChange change = STORE__TEAM_CHANGE__INIT;
     size_t count = 0;
     if (!team)
@@ -409,8 +393,8 @@ static void directory_team_rpc_unlink(struct rpc_call *call,
         return;
     }
     const bool stays_linked = count < team->n_ldap_groups;
-    if (stays_linked && !team_may_lose_users(call, request->team))
-        return;
+    if (stays_linked)
+        team_warn_of_hold(call, request->team);
     if (team->role[0] && !stays_linked)
         team_warn(call, "the team's users keep its role, also when they leave the unlinked "
                         "groups; presencectl team role TEAM none ends it");
@@ -437,7 +421,7 @@ static void directory_team_rpc_set_role(struct rpc_call *call,
                       "\"%.40s\" is not a valid role", request->role);
         return;
     }
-    const Admin__Team *team = team_for_links(call, request->team);
+    const Admin__Team *team = team_require(call, request->team);
     if (!team)
         return;
     /* A team that has grown beyond the limit must be able to lose its role. */

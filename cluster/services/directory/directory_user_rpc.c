@@ -27,11 +27,9 @@
 #include "presenced/admin/v1/admin.rpc.h"
 #include "replication/apply/refusal.h"
 #include "replication/raft/command.h"
-#include "replication/raft/level.h"
 #include "replication/read/read.h"
 #include "replication/read/read_cursor.h"
 #include "replication/read/read_move.h"
-#include "replication/read/read_node.h"
 #include "replication/read/read_peer.h"
 #include "replication/read/read_removal.h"
 
@@ -435,7 +433,7 @@ static void directory_user_rpc_switch(struct rpc_call *call,
         return;
     const struct statedb_view *view = services_context_view(call);
     call->user = rpc_call_text(call, name);
-    if (!request->is_disabled || !object_store_is_writable(view) ||
+    if (!request->is_disabled ||
         directory_user_by_address(view, span_text(name), &call->arena, &user) != 1) {
         user_set_disabled(call, NULL);
         return;
@@ -531,15 +529,12 @@ static void user_removed(struct rpc_call *call, const Store__Result *result)
         user_removal_finish(call, result);
 }
 
-Store__UserRemove directory_user_rpc_removal(const struct statedb_view *view, const char *user,
-                                             bool erases)
+Store__UserRemove directory_user_rpc_removal(const char *user, bool erases)
 {
     Store__UserRemove body = STORE__USER_REMOVE__INIT;
     body.user = UNCONST(user);
-    body.keeps_history =
-        !erases && read_node_has_level(view, LEVEL_KEPT_HISTORY); /* level 1 can only erase */
-    if (read_node_has_level(view, LEVEL_STEPWISE_REMOVAL))
-        body.rows_max = USER_PURGE_STEP_ROWS;
+    body.keeps_history = !erases;
+    body.rows_max = USER_PURGE_STEP_ROWS;
     return body;
 }
 
@@ -556,13 +551,9 @@ static void user_remove(struct rpc_call *call, const char *user, bool erases, ui
     removal->made = grant_credential_warning(view, name, RPC_ROLE_UNSET, &call->arena);
     removal->was_admin = directory_user_role(view, span_text(name)) == RPC_ROLE_ADMIN;
     (void)directory_user_by_address(view, span_text(name), &call->arena, &removal->entry);
-    Store__UserRemove body = directory_user_rpc_removal(view, name, erases);
-    if (read_node_has_level(view, LEVEL_VERSIONED_REMOVAL))
-        body.expected_version = version;
-    else if (removal->entry &&
-             !object_rpc_check_version(call, &kinds_directory_user, removal->entry, version))
-        return;
-    removal->is_erased = !body.keeps_history;
+    Store__UserRemove body = directory_user_rpc_removal(name, erases);
+    body.expected_version = version;
+    removal->is_erased = erases;
     READ_EACH (read_sessions_of, it, view, span_text(name), NULL)
         removal->sessions++;
     call->user = removal;

@@ -23,9 +23,9 @@ Store__UserPut *directory_user_rpc_row(struct arena *arena, Store__UserPut__Mode
                                        const char *user, const struct password_hash *password);
 
 /* The body of the command that removes an account. It borrows the address. */
+Store__UserRemove directory_user_rpc_removal(const char *user, bool erases);
+
 struct statedb_view;
-Store__UserRemove directory_user_rpc_removal(const struct statedb_view *view, const char *user,
-                                             bool erases);
 
 /* Whether no enabled user has the role admin, and the end of a warning about that. */
 bool directory_user_rpc_lacks_admin(const struct statedb_view *view);

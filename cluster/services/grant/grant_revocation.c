@@ -8,8 +8,6 @@
 #include "base/util/macros.h"
 #include "proto/rpc/object/kinds_oauth.h"
 #include "proto/rpc/object/object_rules.h"
-#include "replication/raft/level.h"
-#include "replication/read/read_node.h"
 #include "replication/read/read_time.h"
 
 /* Object names. An address has no space, and clients compare without regard to case.
@@ -284,8 +282,7 @@ void grant_revocation_stage_leaver_copy(const struct statedb_view *view,
     if (revocation_find(view, REVOCATION_LOGOUT, span_text(address), "", revoked_ms) != 0)
         return;
     Store__ObjectOp *op = revocation_stage_logout(batch, address, revoked_ms);
-    if (read_node_has_level(view, LEVEL_DEVICE_PASSWORDS))
-        op->leaver = arena_text(&batch->arena, span_text(address));
+    op->leaver = arena_text(&batch->arena, span_text(address));
 }
 
 /* prefix: the scope and a space. */

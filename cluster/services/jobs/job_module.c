@@ -11,6 +11,8 @@
 #include "cluster/services/jobs/job_run.h"
 #include "presenced/admin/v1/job.rpc.h"
 #include "proto/rpc/object/kinds_ldap.h"
+#include "replication/raft/level.h"
+#include "replication/read/read_node.h"
 #include "replication/replica.h"
 
 enum {
@@ -33,7 +35,7 @@ bool job_module_is_runner(struct services_context *services)
     replica_status(services->replica, &status);
     /* A witness has no users. It hands the leadership to a full node. */
     return status.is_leader && status.is_ready && services->node->role == NODE_CONFIG_FULL &&
-           object_store_is_writable(replica_view(services->replica));
+           read_node_has_level(replica_view(services->replica), LEVEL_FLOOR);
 }
 
 static const struct job_type *job_type_named(const char *name)

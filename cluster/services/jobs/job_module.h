@@ -6,5 +6,5 @@
 
 extern const struct services_module job_module;
 
-/* Whether this node runs the jobs: it is the leader, and all nodes can store them. */
+/* Whether this node runs the jobs: it is the leader, and the cluster has LEVEL_FLOOR. */
 bool job_module_is_runner(struct services_context *services);

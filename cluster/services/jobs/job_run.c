@@ -20,9 +20,7 @@
 #include "proto/rpc/object/kinds_directory.h"
 #include "replication/apply/refusal.h"
 #include "replication/raft/command.h"
-#include "replication/raft/level.h"
 #include "replication/read/read.h"
-#include "replication/read/read_node.h"
 #include "replication/replica.h"
 
 enum {
@@ -527,8 +525,7 @@ struct job_run *job_run_start(struct services_context *services, const struct jo
     Admin__JobCheckpoint *checkpoint = run->job->checkpoint;
     if (!run->is_repeat) {
         checkpoint->first_version = run->job->version;
-        checkpoint->has_journal |= type->has_journal && !run->job->dry_run &&
-                                   read_node_has_level(run->view, LEVEL_JOB_JOURNAL);
+        checkpoint->has_journal |= type->has_journal && !run->job->dry_run;
     }
     /* The row does not count the chunk of the step that stored it. That chunk must stay,
      * because the repeated step no longer finds the former values. */

@@ -34,7 +34,6 @@ struct job_type {
     bool is_read_only;  /* runs beside all others, at most JOB_RUN_READ_ONLY_MAX at a time */
     bool has_dry_run;   /* of a job that reads a table */
     bool has_journal;   /* it can be undone (job_journal.h) */
-    uint32_t level;     /* the command level of the release that added such a job */
     /* Stages a bounded amount of work and advances job->checkpoint, or ends the job. */
     void (*step)(struct job_run *run);
     /* Stages what the last step has left to the next one. May be NULL. */

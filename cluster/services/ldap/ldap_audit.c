@@ -94,7 +94,7 @@ Store__ObjectOp *ldap_audit_edit(struct ldap_sync *s, struct job_item item,
                                     is_renamed ? former->address : "", "fields",
                                     strbuf_span(&fields).ptr, "reason", ldap_audit_reason(user),
                                     NULL});
-    for (size_t i = batch->count - 1; s->has_level_2 && batch->ops[i] != op; i--) {
+    for (size_t i = batch->count - 1; batch->ops[i] != op; i--) {
         batch->ops[i]->is_required = false;
         batch->ops[i]->is_dependent = true;
     }

@@ -82,8 +82,8 @@ bool ldap_contacts_identify(struct ldap_sync *s)
         if (!group->is_team || group->contact_id)
             continue;
         group->contact_id = contacts_id(directory, group->name);
-        if (s->has_links && (read_contact_group(s->run->view, group->contact_id, &row) != 1 ||
-                             row->options->ldap_id[0]))
+        if (read_contact_group(s->run->view, group->contact_id, &row) != 1 ||
+            row->options->ldap_id[0])
             group->contact_id = contacts_id(directory, group->id);
     }
     return true;
@@ -95,8 +95,7 @@ contacts_change_of(struct ldap_sync *s, const struct ldap_fetch_group *group, si
     Store__ContactGroupChange *change = ldap_contacts_change(
         s->source.directory, group->contact_name, user_max, &s->run->scratch);
     change->id = group->contact_id;
-    if (s->has_links)
-        change->options->ldap_id = UNCONST(group->id);
+    change->options->ldap_id = UNCONST(group->id);
     return change;
 }
 
@@ -230,10 +229,10 @@ static bool contacts_sync_group(struct contacts_step *step,
 
 bool ldap_contacts_apply(struct ldap_sync *s)
 {
-    if (!s->stores_groups_once || s->run->job->dry_run)
+    if (!s->source.directory->sync_groups || s->run->job->dry_run)
         return true;
     struct contacts_step step = {.sync = s,
-                                 .has_names = directory_profile_roster_mode(s->run->view) !=
+                                 .has_names = directory_profile_visibility(s->run->view) !=
                                               CLUSTER_SETTINGS_VISIBILITY_OFF};
     while (s->position < s->fetch.group_count && step.compared < CONTACTS_STEP_COMPARED &&
            step.changed < READ_CONTACT_GROUP_STEP_MAX && !job_run_is_full(s->run)) {
@@ -368,7 +367,7 @@ static bool contacts_withdraw_group(uint64_t id, const Store__ContactGroupRow *r
 bool ldap_contacts_remove(struct ldap_sync *s)
 {
     struct contacts_step step = {.sync = s};
-    if (!s->stores_groups_once || s->run->job->dry_run)
+    if (!s->source.directory->sync_groups || s->run->job->dry_run)
         return true;
     (void)read_contact_group_search(s->run->view, SPAN(""), contacts_note_successor, &step);
     (void)read_contact_group_search(s->run->view, SPAN(""), contacts_withdraw_group, &step);

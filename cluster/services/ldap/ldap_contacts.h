@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The phases of a sync that store a directory's groups for contact lists
- * (replication/read/read_contact_group.h). Until all nodes are upgraded and the former rows are
- * migrated (ldap_migration.h), ldap_groups.h fills the contact lists instead. Admin loop only.
- */
+ * (replication/read/read_contact_group.h). Admin loop only. */
 #pragma once
 
 #include "cluster/services/ldap/ldap_sync.h"

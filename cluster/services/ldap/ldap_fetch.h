@@ -22,7 +22,7 @@ struct ldap_fetch_group {
     size_t user_count;
 
     /* For the caller, which may also replace the name. */
-    bool is_team, is_shared;
+    bool is_team;
     const char *cn;           /* shortened as a team's name */
     const char *contact_name; /* in contact lists */
     uint64_t contact_id;

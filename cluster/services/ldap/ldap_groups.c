@@ -5,9 +5,6 @@
 #include <strings.h>
 
 #include "base/util/cleanup.h"
-#include "cluster/services/config/cluster_settings.h"
-#include "cluster/services/directory/archive_policy.h"
-#include "cluster/services/directory/directory_profile.h"
 #include "cluster/services/directory/directory_user.h"
 #include "cluster/services/directory/directory_user_rpc.h"
 #include "cluster/services/ldap/ldap_audit.h"
@@ -15,23 +12,13 @@
 #include "cluster/services/ldap/ldap_teams.h"
 #include "replication/apply/user/apply_team.h"
 #include "replication/raft/command.h"
-#include "replication/read/read.h"
-#include "replication/read/read_account.h"
 #include "replication/read/read_team.h"
 
 enum {
-    GROUPS_PER_CONTACT = 64, /* groups of a roster item */
     GROUPS_STEP_USERS = 250,
     GROUPS_STEP_TEAMS = 1000,
     GROUPS_STEP_RECORD_SIZE = 100 * 1024,
     GROUPS_RECORD_USERS_SIZE = 1000, /* bytes of addresses that complete a record */
-};
-
-/* A short list of names. */
-struct groups_names {
-    char *names[GROUPS_PER_CONTACT];
-    size_t count;
-    const struct ldap_fetch_user *entry; /* the contact that has these groups */
 };
 
 static bool groups_names_have(char *const *names, size_t count, const char *name)
@@ -42,65 +29,16 @@ static bool groups_names_have(char *const *names, size_t count, const char *name
     return false;
 }
 
-static void groups_names_add(struct groups_names *list, const char *name)
-{
-    if (list->count < GROUPS_PER_CONTACT && !groups_names_have(list->names, list->count, name))
-        list->names[list->count++] = UNCONST(name);
-}
-
-/* ---- Teams ---------------------------------------------------------------------------- */
-
 /* The team changes of one step, by team name. */
 struct groups_step {
     struct ldap_sync *sync;
     struct hashmap leaving, joining;
     char *current[APPLY_TEAM_TEAMS_MAX]; /* teams of the current user */
-    size_t current_count, teams_max;
+    size_t current_count;
     struct strbuf joined, left; /* for the current user's audit record */
     struct hashmap records;     /* struct groups_record, by those two */
     size_t record_size;         /* of their texts */
-    uint32_t roster_max;
 };
-
-/* Before all nodes are upgraded, a hold does not remember the policy that it replaces. */
-static void groups_note_replaced(struct ldap_sync *s, struct job_item item,
-                                 struct strbuf *audit)
-{
-    Store__ArchivePolicy own;
-
-    if (read_account_own_policy(s->run->view, span_text(item.subject), &own) != 1 ||
-        own.kind == STORE__ARCHIVE_POLICY__KIND__STANDARD ||
-        own.kind == STORE__ARCHIVE_POLICY__KIND__HOLD)
-        return;
-    const char *policy = archive_policy_format(&s->run->scratch, &own);
-    strbuf_printf(audit, " (it replaces the policy %s)", policy);
-    job_run_report(
-        s->run, item, "warning",
-        "the hold replaces the user's policy (%s); give that policy to release the user",
-        policy);
-}
-
-/* Until all nodes are upgraded, leaving would end the hold, so the user is given one first. */
-static void groups_keep_hold(struct ldap_sync *s, const char *team, char *address,
-                             struct strbuf *audit)
-{
-    const struct job_item item = {0, address, NULL};
-    Store__ArchivePolicy hold = STORE__ARCHIVE_POLICY__INIT;
-    Store__ArchivePolicySet set = STORE__ARCHIVE_POLICY_SET__INIT;
-
-    job_run_report(s->run, item, "warning",
-                   "leaves the team %s, and stays on hold until presencectl archive keep "
-                   "releases the user",
-                   team);
-    hold.kind = STORE__ARCHIVE_POLICY__KIND__HOLD;
-    set.policy = &hold;
-    set.users = &address;
-    set.n_users = 1;
-    if (s->has_links)
-        return;
-    groups_note_replaced(s, item, audit);
-    job_run_send(s->run, item, STORE_COMMAND(ARCHIVE_POLICY_SET, archive_policy_set, &set));
-}
 
 static void groups_note_for_audit(struct groups_step *step, struct strbuf *list,
                                   const char *name, char *address)
@@ -112,7 +50,10 @@ static void groups_note_for_audit(struct groups_step *step, struct strbuf *list,
         strbuf_printf(list, " (role %s)", team->role);
     if (team && team->is_held && list == &step->left) {
         strbuf_add_text(list, " (the hold stays)");
-        groups_keep_hold(step->sync, name, address, list);
+        job_run_report(step->sync->run, (struct job_item){0, address, NULL}, "warning",
+                       "leaves the team %s, and stays on hold until presencectl archive keep "
+                       "releases the user",
+                       name);
     }
 }
 
@@ -281,8 +222,8 @@ static void groups_join_teams(struct groups_step *step, const struct ldap_fetch_
     if (count > capacity)
         job_run_report(
             run, (struct job_item){0, address, NULL}, "warning",
-            "a user is in at most %zu teams; narrow the group filter. Not added to %zu: %s",
-            step->teams_max, count - capacity, left_out.data);
+            "a user is in at most %d teams; narrow the group filter. Not added to %zu: %s",
+            APPLY_TEAM_TEAMS_MAX, count - capacity, left_out.data);
 }
 
 static void groups_sync_teams(struct groups_step *step, const struct ldap_fetch_user *entry,
@@ -300,8 +241,7 @@ static void groups_sync_teams(struct groups_step *step, const struct ldap_fetch_
     }
     if (s->run->job->dry_run)
         return;
-    groups_join_teams(step, entry, address,
-                      count < step->teams_max ? step->teams_max - count : 0);
+    groups_join_teams(step, entry, address, APPLY_TEAM_TEAMS_MAX - count);
     groups_audit_user(step, address);
 }
 
@@ -355,155 +295,11 @@ static void groups_send_teams(struct job_run *run, struct hashmap *changes)
     hashmap_done(changes);
 }
 
-/* ---- Contact lists -------------------------------------------------------------------- */
-
-struct groups_roster {
-    struct groups_step *step;
-    char *user;
-    bool has_names;        /* the directory supplies roster names, so none is stored */
-    struct hashmap wanted; /* contact's address -> struct groups_names */
-    struct arena arena;
-};
-
-static void groups_put_contact(struct groups_roster *r, struct span contact,
-                               Store__RosterRow row, struct groups_names *groups)
-{
-    struct job_run *run = r->step->sync->run;
-    Store__RosterPut put = STORE__ROSTER_PUT__INIT;
-    row.groups = groups->names;
-    row.n_groups = groups->count;
-    put.user = r->user;
-    put.contact = arena_text(&run->scratch, contact);
-    put.row = &row;
-    put.items_max = r->step->roster_max;
-    const Store__Command *command = STORE_COMMAND(ROSTER_PUT, roster_put, &put);
-    job_run_send(run, (struct job_item){0, r->user, NULL}, command);
-}
-
-/* Removes a contact, unless the contact has this user in a personal group: removal cancels both
- * subscriptions. */
-static bool groups_remove_contact(struct groups_roster *r, struct span contact)
-{
-    struct ldap_sync *s = r->step->sync;
-    READ_OWNED Store__RosterRow *other = NULL;
-    if (read_roster_item(s->run->view, contact, span_text(r->user), &other) == 1) {
-        bool is_kept = false;
-        for (size_t i = 0; i < other->n_groups; i++)
-            is_kept = is_kept || !ldap_teams_has(&s->contact_groups, other->groups[i]);
-        if (is_kept)
-            return false;
-    }
-    Store__RosterRemove remove = STORE__ROSTER_REMOVE__INIT;
-    remove.user = r->user;
-    remove.contact = arena_text(&s->run->scratch, contact);
-    const Store__Command *command = STORE_COMMAND(ROSTER_REMOVE, roster_remove, &remove);
-    job_run_send(s->run, (struct job_item){0, r->user, NULL}, command);
-    return true;
-}
-
-/* Whether the contact is a user of this directory. The user may have added other contacts to a
- * group with the same name. */
-static bool groups_is_synced(const struct ldap_sync *s, struct span contact)
-{
-    Admin__EndUser *user = NULL;
-    return directory_user_by_address(s->run->view, contact, &s->run->scratch, &user) == 1 &&
-           strcasecmp(user->ldap_directory, s->source.directory->name) == 0;
-}
-
-static bool groups_sync_contact(struct span contact, const Store__RosterRow *stored, void *arg)
-{
-    struct groups_roster *r = arg;
-    const struct ldap_sync *s = r->step->sync;
-    const struct groups_names *wanted = hashmap_remove(&r->wanted, contact);
-    struct groups_names groups = {0};
-    for (size_t i = 0; i < stored->n_groups; i++) {
-        const char *name = stored->groups[i];
-        if (s->fetch.is_incomplete || !ldap_teams_has(&s->contact_groups, name) ||
-            (wanted && groups_names_have(wanted->names, wanted->count, name)) ||
-            (!wanted && !groups_is_synced(s, contact)))
-            groups_names_add(&groups, name);
-    }
-    const size_t kept = groups.count;
-    Store__RosterRow row = *stored;
-    if (wanted && stored->is_listed && stored->n_groups == 0)
-        groups_names_add(&groups, LDAP_TEAMS_PERSONAL);
-    for (size_t i = 0; wanted && i < wanted->count; i++)
-        groups_names_add(&groups, wanted->names[i]);
-    /* An earlier sync may have stored the name, which would then never change. */
-    const bool drops_name =
-        wanted && r->has_names && row.name[0] &&
-        strcmp(row.name, wanted->entry->values[LDAP_SCHEMA_DISPLAY_NAME]) == 0;
-    if (drops_name)
-        row.name = arena_text(&r->arena, SPAN(""));
-    if (kept == stored->n_groups && groups.count == kept && !drops_name &&
-        (!wanted || (row.is_to && row.is_from)))
-        return true;
-    if (wanted) {
-        row.is_listed = row.is_to = row.is_from = true;
-        row.is_pending_in = row.is_pending_out = row.is_approved = false;
-    }
-    if (groups.count > 0 || !groups_remove_contact(r, contact))
-        groups_put_contact(r, contact, row, &groups);
-    return true;
-}
-
-static void groups_want_members(struct groups_roster *r, const struct ldap_fetch_group *group)
-{
-    struct ldap_sync *s = r->step->sync;
-    for (size_t i = 0; group->is_shared && i < group->user_count; i++) {
-        const char *contact = ldap_teams_address(s, group->users[i]);
-        if (!contact || contact == r->user)
-            continue;
-        struct groups_names *names = hashmap_find(&r->wanted, span_text(contact));
-        if (!names && hashmap_count(&r->wanted) < r->step->roster_max) {
-            names = arena_zeroed(&r->arena, sizeof(*names));
-            names->entry = group->users[i];
-            (void)hashmap_set(&r->wanted, span_text(contact), names);
-        }
-        if (names)
-            groups_names_add(names, group->name);
-    }
-}
-
-/* Returns the number of contacts that it compared. */
-static size_t groups_sync_roster(struct groups_step *step, const struct ldap_fetch_user *entry,
-                                 char *address)
-{
-    struct groups_roster r = {.step = step,
-                              .user = address,
-                              .has_names =
-                                  directory_profile_roster_mode(step->sync->run->view) !=
-                                  CLUSTER_SETTINGS_VISIBILITY_OFF};
-    for (const struct ldap_fetch_link *link = entry->groups; link; link = link->next)
-        groups_want_members(&r, link->item);
-    const size_t count = hashmap_count(&r.wanted);
-    const int rc =
-        read_roster(step->sync->run->view, span_text(address), groups_sync_contact, &r);
-    struct span contact;
-    void *item = NULL;
-    for (size_t at = 0; rc == 0 && hashmap_next(&r.wanted, &at, &contact, &item);) {
-        struct groups_names *names = item;
-        Store__RosterRow row = STORE__ROSTER_ROW__INIT;
-        row.is_listed = row.is_to = row.is_from = true;
-        if (!r.has_names)
-            row.name = UNCONST(names->entry->values[LDAP_SCHEMA_DISPLAY_NAME]);
-        groups_put_contact(&r, contact, row, names);
-    }
-    hashmap_done(&r.wanted);
-    arena_done(&r.arena);
-    return count;
-}
-
 bool ldap_groups_apply(struct ldap_sync *s)
 {
     if (!groups_decides_any(s))
         return true;
-    struct cluster_settings settings;
-    cluster_settings_get(&settings, s->run->view);
-    struct groups_step step = {.sync = s,
-                               .teams_max = s->has_level_2 ? APPLY_TEAM_TEAMS_MAX
-                                                           : APPLY_TEAM_LEVEL_1_TEAMS_MAX,
-                               .roster_max = settings.roster_max};
+    struct groups_step step = {.sync = s};
     size_t compared = 0;
     for (size_t n = 0;
          n < GROUPS_STEP_USERS && (s->moved || s->position < s->fetch.user_count) &&
@@ -521,8 +317,6 @@ bool ldap_groups_apply(struct ldap_sync *s)
         if (address)
             groups_sync_teams(&step, entry, address);
         compared += address ? step.current_count : 0;
-        if (address && !s->run->job->dry_run && hashmap_count(&s->contact_groups) > 0)
-            compared += groups_sync_roster(&step, entry, address);
     }
     groups_send_teams(s->run, &step.leaving); /* first, to free team slots */
     groups_send_teams(s->run, &step.joining);

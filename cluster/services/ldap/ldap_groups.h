@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The phase of a sync that fills teams. Until ldap_contacts.h takes over, it also stores the
- * members of shared groups in each other's rosters.
+/* The phase of a sync that fills teams.
  *
  * The directory's own users leave each of its teams whose group they are not in. A user who has
  * just changed the directory leaves the teams of the former one. A preview only reports who

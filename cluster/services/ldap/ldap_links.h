@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Which team belongs to which LDAP group. A team's row links it to groups by their objectGUID
  * or entryUUID, so the team follows a rename or a move, and another group of that name gets a
- * team of its own. Until all nodes have LEVEL_TEAM_LINKS, nothing is linked and a team is
- * known only by its name. Admin loop only. */
+ * team of its own. Admin loop only. */
 #pragma once
 
 #include "cluster/services/ldap/ldap_sync.h"

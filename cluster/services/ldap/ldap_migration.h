@@ -11,3 +11,9 @@
 #include "cluster/services/jobs/job_run.h"
 
 extern const struct job_type ldap_migration_type;
+
+/* Whether the directory has such groups. It cannot be synced until the job has run. */
+static inline bool ldap_migration_is_due(const Admin__LdapSyncState *state)
+{
+    return state->n_contact_groups + state->n_contact_group_digests > 0;
+}

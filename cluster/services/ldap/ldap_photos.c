@@ -9,9 +9,7 @@
 #include "cluster/services/directory/directory_user.h"
 #include "replication/apply/user/apply_item.h"
 #include "replication/raft/command.h"
-#include "replication/raft/level.h"
 #include "replication/read/read_item.h"
-#include "replication/read/read_node.h"
 
 enum { PHOTOS_STEP_SIZE = 256 << 10 }; /* bytes; bounds the delay for users' messages */
 
@@ -150,9 +148,6 @@ enum ldap_photos_state ldap_photos_step(struct ldap_sync *s)
 {
     struct ldap_sync_photos *p = &s->photos;
 
-    if (!read_node_has_level(
-            s->run->view, LEVEL_LDAP_PHOTOS)) /* an older node would list the internal nodes */
-        return LDAP_PHOTOS_DONE;
     if (p->batch.error.size > 0) {
         job_run_report(s->run, (struct job_item){0, "", NULL}, "error",
                        "the remaining photos cannot be read: %s", p->batch.error.data);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Stores the photos of a directory's users (directory_profile.h), once all nodes are upgraded.
+/* Stores the photos of a directory's users (directory_profile.h).
  * Only changed photos are read into memory and written. Admin loop only. */
 #pragma once
 

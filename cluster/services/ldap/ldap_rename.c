@@ -43,7 +43,6 @@ static const char *change_name_of(struct ldap_sync *s, const Admin__EndUser *use
 bool ldap_rename_collect(struct ldap_sync *s)
 {
     s->renames.uses_uri = directory_address_uses_uri(s->run->view);
-    s->renames.is_possible = directory_address_can_rename(s->run->view);
     for (size_t n = 0; n < LDAP_SYNC_STEP_USERS && s->position < s->fetch.user_count; n++) {
         const struct ldap_fetch_user *entry = s->fetch.users[s->position++];
         const Admin__EndUser user = change_sources(entry);
@@ -111,7 +110,7 @@ static bool change_may_be_relinked(const struct ldap_sync *s, const Admin__EndUs
 bool ldap_rename_note_user(struct ldap_sync *s, const Admin__EndUser *user,
                            const struct ldap_fetch_user *entry)
 {
-    if (!s->renames.is_possible || (entry && !entry->values[LDAP_SCHEMA_USER_ID][0]))
+    if (entry && !entry->values[LDAP_SCHEMA_USER_ID][0])
         return false;
     const struct ldap_fetch_user *rivals[] = {
         change_rival(s, change_name_of(s, user, false), entry),

@@ -10,6 +10,7 @@
 #include "cluster/services/ldap/ldap_contacts.h"
 #include "cluster/services/ldap/ldap_groups.h"
 #include "cluster/services/ldap/ldap_links.h"
+#include "cluster/services/ldap/ldap_migration.h"
 #include "cluster/services/ldap/ldap_photos.h"
 #include "cluster/services/ldap/ldap_relink.h"
 #include "cluster/services/ldap/ldap_rename.h"
@@ -18,8 +19,6 @@
 #include "cluster/services/ldap/ldap_users.h"
 #include "cluster/services/ldap/ldap_values.h"
 #include "replication/apply/user/apply_team.h"
-#include "replication/raft/level.h"
-#include "replication/read/read_node.h"
 
 Admin__LdapSyncState *ldap_sync_state(const struct statedb_view *view,
                                       const Admin__LdapDirectory *directory,
@@ -55,7 +54,6 @@ static void sync_free(struct message *message)
     hashmap_done(&s->links.by_id);
     hashmap_done(&s->links.by_former_name);
     hashmap_done(&s->teams);
-    hashmap_done(&s->contact_groups);
     hashmap_done(&s->contact_group_ids);
     arena_wipe(&s->arena);
     free(s);
@@ -132,10 +130,13 @@ static bool sync_begin(struct ldap_sync *s)
     strbuf_printf(&name, "{%s}", run->job->checkpoint->directory_uuid);
     if (!ldap_source_load(run->view, name.data, &s->arena, &s->source))
         return sync_fail(s, "the directory has been removed");
+    /* A sync that was submitted before the upgrade holds the lock that the migration needs. */
+    if (!run->job->dry_run &&
+        ldap_migration_is_due(ldap_sync_state(run->view, s->source.directory, &run->scratch)))
+        return sync_fail(s, "the shared groups must be migrated first; sync again after the "
+                            "job migrate-groups");
     sync_reset_counts(run->job);
     job_run_set_cursor(run, "");
-    s->has_level_2 = read_node_has_level(run->view, LEVEL_LARGER_TEAMS);
-    s->has_links = read_node_has_level(run->view, LEVEL_TEAM_LINKS);
     s->fetch.source = &s->source;
     s->lookup.cancel = &s->fetch.cancel;
     s->lookup.source_count =
@@ -253,7 +254,8 @@ static bool sync_end(struct ldap_sync *s)
     Admin__LdapSyncState *state =
         ldap_sync_state(run->view, s->source.directory, &run->scratch);
     state->last_success_us = wallclock_us();
-    ldap_teams_record(s, state);
+    if (s->source.directory->sync_groups) /* every team has its link now */
+        state->n_teams = state->n_team_digests = 0;
     (void)object_batch_put(&run->batch, &kinds_ldap_sync_state, state, OBJECT_BATCH_PUT);
     return false;
 }
@@ -287,7 +289,7 @@ static const struct sync_phase {
     {ldap_links_reload, NULL},
     {ldap_teams_name, NULL},
     {ldap_links_reload, NULL},
-    {ldap_teams_store, NULL},
+    {ldap_teams_follow_links, NULL},
     {ldap_groups_apply, NULL},
     {ldap_groups_check_admins, NULL},
     {ldap_contacts_identify, NULL},

@@ -27,7 +27,6 @@ enum { LDAP_SYNC_STEP_USERS = 1000 }; /* compared in one step */
 
 /* The state of ldap_rename.h. */
 struct ldap_sync_renames {
-    bool is_possible; /* all nodes are upgraded */
     bool uses_uri, has_progress;
     struct hashmap wanted;     /* entries, by the names that they need */
     struct hashmap by_address; /* changes, by the user's address before the sync */
@@ -81,16 +80,12 @@ struct ldap_sync {
     struct ldap_sync_renames renames;
     struct ldap_sync_photos photos;
 
-    bool has_level_2; /* all nodes accept long team names and many teams */
-    bool has_links;   /* all nodes know the links of teams */
     struct ldap_sync_links links;
-    size_t team_count;
     bool has_lost_admin; /* it has disabled an admin, or taken one out of the role's team */
-    struct hashmap group_names;           /* see ldap_teams.h */
-    struct hashmap teams, contact_groups; /* names that it manages without links, by digest */
-    bool stores_groups_once;              /* ldap_contacts.h fills the contact lists */
-    struct hashmap contact_group_ids;     /* that it has stored in this sync */
-    size_t member_position;               /* in the group at `position` */
+    struct hashmap group_names; /* see ldap_teams.h */
+    struct hashmap teams;       /* names that it filled before teams had links, by digest */
+    struct hashmap contact_group_ids; /* that it has stored in this sync */
+    size_t member_position;           /* in the group at `position` */
 };
 
 /* The other directory that has the entry with this LDAP ID, if that was looked up; or NULL. */

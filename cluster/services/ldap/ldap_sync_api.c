@@ -11,8 +11,6 @@
 #include "cluster/services/ldap/ldap_schedule.h"
 #include "cluster/services/ldap/ldap_sync.h"
 #include "cluster/services/object/object_rpc.h"
-#include "replication/raft/level.h"
-#include "replication/read/read_node.h"
 #include "replication/replica.h"
 
 enum { SYNC_TAKE_OVER_MAX = 1000 };
@@ -104,6 +102,13 @@ void ldap_sync_api_sync(struct rpc_call *call, const Admin__LdapSyncRequest *req
                       directory->name);
         return;
     }
+    if (!request->dry_run &&
+        ldap_migration_is_due(ldap_sync_state(view, directory, &call->arena))) {
+        rpc_call_fail(call, RPC_STATUS_UNAVAILABLE,
+                      "presencectl job list shows the job migrate-groups; retry after it",
+                      "the shared groups of %s are not migrated yet", directory->name);
+        return;
+    }
     CLEANUP(object_batch_done) struct object_batch batch = {0};
     Admin__LdapSyncRequest order = *request;
     if (sync_resolve_users(call, &order))
@@ -172,9 +177,7 @@ static bool sync_start_migration(struct services_context *services,
     const struct statedb_view *view = replica_view(services->replica);
     CLEANUP(object_batch_done) struct object_batch batch = {0};
     const Admin__LdapSyncState *state = ldap_sync_state(view, directory, &batch.arena);
-    if (state->n_contact_groups + state->n_contact_group_digests == 0 ||
-        !read_node_has_level(view, LEVEL_CONTACT_GROUPS) ||
-        sync_active(view, directory, false, &batch.arena))
+    if (!ldap_migration_is_due(state) || sync_active(view, directory, false, &batch.arena))
         return false;
     Admin__Job *job =
         job_store_new(ldap_migration_type.name, directory->name, "upgrade", &batch.arena);

@@ -9,14 +9,11 @@
 #include "cluster/services/directory/directory_user.h"
 #include "cluster/services/ldap/ldap_dn.h"
 #include "cluster/services/ldap/ldap_links.h"
-#include "replication/apply/user/apply_team.h"
 #include "replication/read/read_team.h"
 
 enum {
     TEAMS_NAME_CHARACTERS = 128,
-    TEAMS_LEVEL_1_COUNT = 4000, /* the state then holds names, not digests */
-    TEAMS_SHARED_MAX = 1000,    /* members of a group that is stored in each roster */
-    TEAMS_SAMPLE = 20,          /* members that tell which group a team belongs to */
+    TEAMS_SAMPLE = 20, /* members that tell which group a team belongs to */
     TEAMS_STEP_GROUPS = 250,
 };
 
@@ -66,19 +63,10 @@ struct teams_list {
         &(state)->names, &(state)->digests, &(state)->n_##names, &(state)->n_##digests         \
     }
 
-/* Submitting a sync stores the state, so only a preview may find none. */
-static Admin__LdapSyncState *teams_state(struct ldap_sync *s)
-{
-    Admin__LdapSyncState *state = NULL;
-    const int rc = OBJECT_READ(s->run->view, kinds_ldap_sync_state,
-                               span_text(s->source.directory->uuid), &s->run->scratch, &state);
-    return rc == 1 ? state : NULL;
-}
-
 static void teams_load(struct arena *arena, struct teams_list list, struct hashmap *names)
 {
     static char unknown[] = "";
-    for (size_t i = 0; i < *list.name_count && i < TEAMS_LEVEL_1_COUNT; i++)
+    for (size_t i = 0; i < *list.name_count && i < LDAP_FETCH_GROUPS_MAX; i++)
         teams_add(names, arena_text(arena, span_text((*list.names)[i])));
     for (size_t i = 0; i < *list.digest_count && i < LDAP_FETCH_GROUPS_MAX; i++)
         (void)hashmap_set(names, span_of(*list.digests + i, sizeof(uint64_t)), unknown);
@@ -90,55 +78,18 @@ void ldap_teams_load_shared(Admin__LdapSyncState *state, struct hashmap *names,
     teams_load(arena, TEAMS_LIST(state, contact_groups, contact_group_digests), names);
 }
 
-static void teams_save(struct ldap_sync *s, struct teams_list list, const struct hashmap *names)
+/* A link may have been refused, or the team renamed meanwhile. */
+bool ldap_teams_follow_links(struct ldap_sync *s)
 {
-    struct span digest;
-    void *name = NULL;
-    *list.names = arena_zeroed(&s->run->scratch, hashmap_count(names) * sizeof(char *));
-    *list.digests = arena_zeroed(&s->run->scratch, hashmap_count(names) * sizeof(uint64_t));
-    *list.name_count = *list.digest_count = 0;
-    for (size_t at = 0; hashmap_next(names, &at, &digest, &name);)
-        if (s->has_level_2)
-            memcpy(*list.digests + (*list.digest_count)++, digest.ptr, sizeof(uint64_t));
-        else
-            (*list.names)[(*list.name_count)++] = name;
-}
-
-/* Stores the old and new names first, so that an interrupted sync loses none. */
-bool ldap_teams_store(struct ldap_sync *s)
-{
-    struct job_run *run = s->run;
-    if (!s->source.directory->sync_groups || run->job->dry_run)
+    if (!s->source.directory->sync_groups || s->run->job->dry_run)
         return true;
-    /* A link may have been refused, or the team renamed meanwhile. */
-    for (size_t i = 0; s->has_links && i < s->fetch.group_count; i++) {
+    for (size_t i = 0; i < s->fetch.group_count; i++) {
         struct ldap_fetch_group *group = s->fetch.groups[i];
         const struct ldap_links_team *team = ldap_links_by_group(s, group);
         group->is_team = group->is_team && team;
         group->name = team ? team->name : group->name;
     }
-    Admin__LdapSyncState *state = teams_state(s);
-    if (!state)
-        return true;
-    teams_save(s, TEAMS_LIST(state, teams, team_digests), &s->teams);
-    teams_save(s, TEAMS_LIST(state, contact_groups, contact_group_digests), &s->contact_groups);
-    (void)object_batch_put(&run->batch, &kinds_ldap_sync_state, state, OBJECT_BATCH_PUT);
     return true;
-}
-
-void ldap_teams_record(struct ldap_sync *s, Admin__LdapSyncState *state)
-{
-    CLEANUP(hashmap_done) struct hashmap teams = {0}, shared = {0};
-    if (!s->source.directory->sync_groups)
-        return;
-    for (size_t i = 0; i < s->fetch.group_count; i++) {
-        if (s->fetch.groups[i]->is_team && !s->has_links)
-            teams_add(&teams, s->fetch.groups[i]->name);
-        if (s->fetch.groups[i]->is_shared)
-            teams_add(&shared, s->fetch.groups[i]->name);
-    }
-    teams_save(s, TEAMS_LIST(state, teams, team_digests), &teams);
-    teams_save(s, TEAMS_LIST(state, contact_groups, contact_group_digests), &shared);
 }
 
 char *ldap_teams_address(struct ldap_sync *s, struct ldap_fetch_user *entry)
@@ -232,20 +183,15 @@ static void teams_decide(struct ldap_sync *s, struct teams_rivals *rivals)
         rivals->owner = share > best ? group : rivals->owner;
         best = MAX(share, best);
     }
-    if (!s->has_level_2 && rivals->groups) /* as an older leader would decide */
-        rivals->owner = rivals->groups->item;
 }
 
 bool ldap_teams_begin(struct ldap_sync *s)
 {
     if (!s->source.directory->sync_groups)
         return true;
-    Admin__LdapSyncState *state = teams_state(s);
-    if (state) {
-        teams_load(&s->arena, TEAMS_LIST(state, teams, team_digests), &s->teams);
-        ldap_teams_load_shared(state, &s->contact_groups, &s->arena);
-    }
-    s->stores_groups_once = s->has_level_2 && hashmap_count(&s->contact_groups) == 0;
+    Admin__LdapSyncState *state =
+        ldap_sync_state(s->run->view, s->source.directory, &s->run->scratch);
+    teams_load(&s->arena, TEAMS_LIST(state, teams, team_digests), &s->teams);
     for (size_t i = 0; i < s->fetch.group_count; i++) {
         struct ldap_fetch_group *group = s->fetch.groups[i];
         group->cn = arena_text(&s->arena, teams_plain_name(group));
@@ -292,7 +238,7 @@ static bool teams_is_available(struct ldap_sync *s, const struct ldap_fetch_grou
 static const char *teams_avoid_conflict(struct ldap_sync *s,
                                         const struct ldap_fetch_group *group, const char *name)
 {
-    if (!s->has_links || teams_is_available(s, group, name))
+    if (teams_is_available(s, group, name))
         return name;
     const struct ldap_links_team *other = ldap_links_by_name(s, name);
     const char *own = teams_qualified_name(s, group);
@@ -321,16 +267,6 @@ static bool teams_choose_name(struct ldap_sync *s, struct ldap_fetch_group *grou
     }
     if (!rivals->is_decided)
         teams_decide(s, rivals);
-    if (!s->has_level_2 &&
-        (rivals->owner != group || plain.size > APPLY_TEAM_LEVEL_1_NAME_MAX ||
-         s->team_count >= TEAMS_LEVEL_1_COUNT)) {
-        job_run_report(
-            s->run, item, "warning",
-            "skipped: until all nodes are upgraded, there are at most %d teams, with "
-            "unique names (cn) of at most %d bytes",
-            TEAMS_LEVEL_1_COUNT, APPLY_TEAM_LEVEL_1_NAME_MAX);
-        return false;
-    }
     const bool is_cut = group->name[plain.size] != '\0';
     const char *name = rivals->owner == group ? group->cn : teams_qualified_name(s, group);
     group->name = arena_text(&s->arena, span_text(teams_avoid_conflict(s, group, name)));
@@ -354,33 +290,21 @@ static void teams_classify(struct ldap_sync *s, struct ldap_fetch_group *group)
     const struct ldap_links_team *team = ldap_links_by_group(s, group);
     if (team)
         group->name = team->name;
-    else if (group->user_count == 0 || (s->has_links && !group->id) ||
-             !teams_choose_name(s, group))
+    else if (group->user_count == 0 || !group->id || !teams_choose_name(s, group))
         return;
-    if (s->has_links)
-        ldap_links_put(s, group, group->name);
-    else
-        teams_add(&s->teams, group->name);
+    ldap_links_put(s, group, group->name);
     if (group->user_count == 0)
         return;
     const struct teams_rivals *rivals = hashmap_find(&s->group_names, span_text(group->cn));
-    group->contact_name =
-        s->has_links && rivals && rivals->count == 1 ? group->cn : group->name;
+    group->contact_name = rivals && rivals->count == 1 ? group->cn : group->name;
     group->is_team = true;
-    s->team_count++;
     if (s->run->job->dry_run)
         job_run_report(s->run, (struct job_item){0, group->name, NULL}, "team", "%zu members",
                        group->user_count);
-    const bool is_reserved = span_is(span_text(group->contact_name), LDAP_TEAMS_PERSONAL);
-    if (!s->source.directory->shared_contact_groups || (s->stores_groups_once && !is_reserved))
-        return;
-    group->is_shared = group->user_count <= TEAMS_SHARED_MAX && !is_reserved;
-    if (group->is_shared)
-        teams_add(&s->contact_groups, group->name);
-    else
+    if (s->source.directory->shared_contact_groups &&
+        strcmp(group->contact_name, LDAP_TEAMS_PERSONAL) == 0)
         job_run_report(s->run, (struct job_item){0, group->dn, NULL}, "warning",
-                       "not shared: a contact group has at most %d members and is not named %s",
-                       TEAMS_SHARED_MAX, LDAP_TEAMS_PERSONAL);
+                       "not shared: a contact group cannot be named " LDAP_TEAMS_PERSONAL);
 }
 
 bool ldap_teams_name(struct ldap_sync *s)

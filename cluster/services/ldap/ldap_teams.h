@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The phases of a sync that give each group the name of its team, and remember those names.
+/* The phases of a sync that give each group the name of its team.
  *
  * A team is named after its group's cn. Groups that share a cn get their place in the directory
  * appended, as "Managers (Sales)". A team carries an archive policy, so a group keeps the name
- * that it has when another one with its cn appears or disappears. Once teams have links
- * (ldap_links.h), only a group without a team is named here, and the remembered names serve to
- * link the teams of earlier syncs. Admin loop only. */
+ * that it has when another one with its cn appears or disappears. Only a group without a
+ * team (ldap_links.h) is named here. The names that releases before 0.4.0 stored serve to link
+ * the teams of their syncs. Admin loop only. */
 #pragma once
 
 #include "cluster/services/ldap/ldap_sync.h"
@@ -17,9 +17,9 @@
 /* Each call does one step, and returns true when the phase is complete. */
 bool ldap_teams_begin(struct ldap_sync *s);
 bool ldap_teams_name(struct ldap_sync *s);
-bool ldap_teams_store(struct ldap_sync *s);
+bool ldap_teams_follow_links(struct ldap_sync *s);
 
-/* Whether a name is in the sync's `teams` or `contact_groups`: a group has it, or had it. */
+/* Whether a name is in a set that was loaded from the state. */
 bool ldap_teams_has(const struct hashmap *names, const char *name);
 
 /* The first eight bytes of a text's SHA-256. */
@@ -30,6 +30,3 @@ void ldap_teams_load_shared(Admin__LdapSyncState *state, struct hashmap *names,
 
 /* The IM address of an entry's user; NULL if this directory did not sync it. */
 char *ldap_teams_address(struct ldap_sync *s, struct ldap_fetch_user *entry);
-
-/* Puts the names of the teams and contact groups that exist now into the state. */
-void ldap_teams_record(struct ldap_sync *s, Admin__LdapSyncState *state);

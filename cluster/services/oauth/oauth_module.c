@@ -20,8 +20,6 @@
 #include "presenced/admin/v1/oauth.rpc.h"
 #include "proto/auth/verifier_record.h"
 #include "proto/rpc/object/kinds_oauth.h"
-#include "replication/raft/level.h"
-#include "replication/read/read_node.h"
 #include "replication/replica.h"
 
 /* ---- OAuth clients ---------------------------------------------------------------------- */
@@ -43,10 +41,6 @@ static bool oauth_client_stage(struct object_edit *edit)
         if (strchr(client->redirect_uris[i], '#')) /* RFC 6749, 3.1.2 */
             return object_value_fail(&edit->error, RPC_STATUS_INVALID_ARGUMENT, NULL,
                                      "a redirect URI cannot have a fragment");
-    if (client && client->n_scopes > 0 && !read_node_has_level(edit->view, LEVEL_LOGIN_RULES))
-        return object_value_fail(&edit->error, RPC_STATUS_FAILED_PRECONDITION,
-                                 "finish the upgrade",
-                                 "scopes need release 0.6.0 or later on every node");
     for (size_t i = 0; client && edit->password && i < SCRAM_VERIFIER_KINDS; i++) {
         Store__Verifier record;
         if (edit->password->verifiers[i].kind != SCRAM_VERIFIER_SHA_256)

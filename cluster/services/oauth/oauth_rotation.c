@@ -172,7 +172,7 @@ static void first_poll(struct wheel_timer *timer, void *arg)
         return;
     }
     replica_status(first->services->replica, &status);
-    if (count < 0 || !status.is_leader || !status.is_ready || !object_store_is_writable(view)) {
+    if (count < 0 || !status.is_leader || !status.is_ready) {
         first->pause_ms = ROTATION_POLL_MS;
         first_poll_later(first);
         return;
@@ -291,8 +291,7 @@ static void rotation_generated(struct message *message, void *owner)
         oauth_keys_list(replica_view(job->services->replica), SPAN(""), &call->arena, &own);
     if (rc < 0 || own.count == 0)
         rpc_call_fail(call, RPC_STATUS_UNAVAILABLE, "try again in a moment",
-                      "the cluster has no keys yet; the leader makes them once every node is "
-                      "upgraded");
+                      "the cluster has no keys yet; the leader is about to make them");
     else if (rotation_stage_old(job, &own, &batch) + ROTATION_NEW_KEYS > OAUTH_KEYS_MAX)
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,
                       "wait until older keys expire, or: presencectl oauth rotate --revoke",

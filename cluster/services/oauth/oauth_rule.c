@@ -8,8 +8,6 @@
 #include "cluster/services/oauth/oauth_keys.h"
 #include "cluster/services/object/object_store.h"
 #include "proto/rpc/object/kinds_telephony.h"
-#include "replication/raft/level.h"
-#include "replication/read/read_node.h"
 #include "replication/replica.h"
 
 #define RULE_FINDING "sso.login_rule"
@@ -20,7 +18,7 @@ struct login_rule oauth_rule_read(const struct statedb_view *view, struct arena 
     cluster_settings_get(&settings, view);
     struct login_rule rule = {settings.oauth_required_acr, settings.oauth_required_amr,
                               (settings.oauth_login_age_max_ms + 999) / 1000};
-    if (!login_rule_is_set(&rule) || read_node_lacks_level(view, LEVEL_LOGIN_RULES))
+    if (!login_rule_is_set(&rule))
         return (struct login_rule){"", "", 0};
     rule.acr = arena_text(arena, span_text(rule.acr));
     rule.amr = arena_text(arena, span_text(rule.amr));

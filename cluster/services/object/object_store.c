@@ -6,8 +6,6 @@
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "proto/rpc/object/object_rules.h"
-#include "replication/raft/level.h"
-#include "replication/read/read_node.h"
 
 char *object_store_key(const struct object_kind *kind, struct span name, struct arena *arena)
 {
@@ -186,10 +184,4 @@ uint64_t object_store_cache_version(const struct statedb_view *view,
 {
     const uint64_t version = object_store_version(view, kind);
     return version + failed_read_mark();
-}
-
-bool object_store_is_writable(const struct statedb_view *view)
-{
-    uint32_t level = 0;
-    return read_node_level(view, &level) == 0 && level >= LEVEL_OBJECTS;
 }

@@ -107,9 +107,6 @@ uint64_t object_store_version(const struct statedb_view *view, const struct obje
 uint64_t object_store_cache_version(const struct statedb_view *view,
                                     const struct object_kind *kind);
 
-/* Whether every node runs a version that knows objects. Until then changes are refused. */
-bool object_store_is_writable(const struct statedb_view *view);
-
 /* The key under which a name or an indexed value is stored. */
 char *object_store_key(const struct object_kind *kind, struct span name, struct arena *arena);
 

@@ -12,8 +12,6 @@
 #include "proto/rpc/object/kinds_phone.h"
 #include "proto/rpc/object/kinds_sso.h"
 #include "proto/rpc/object/object_rules.h"
-#include "replication/raft/level.h"
-#include "replication/read/read_node.h"
 #include "replication/read/read_peer.h"
 
 enum { HOME_HOSTS_MAX = 1024, HOME_NODES_SIZE_MAX = 4096 /* bytes */ };
@@ -87,12 +85,10 @@ Peering__HomeInfo *peer_home_own(const struct statedb_view *view, struct arena *
         own->edge_xmpp_port = edge->xmpp_port;
     }
     own->public_url = public_url_read(view, arena);
-    if (read_node_has_level(view, LEVEL_FILE_CONTROLS)) {
-        struct cluster_settings settings;
-        cluster_settings_get(&settings, view);
-        own->has_private_files = settings.has_private_files;
-        own->scans_files = settings.scanner.url[0] != '\0';
-    }
+    struct cluster_settings settings;
+    cluster_settings_get(&settings, view);
+    own->has_private_files = settings.has_private_files;
+    own->scans_files = settings.scanner.url[0] != '\0';
     own->has_ldap = object_store_any(view, &kinds_ldap_directory) == 1;
     own->telephony_hosts = arena_zeroed(arena, HOME_HOSTS_MAX * sizeof(uint32_t));
     OBJECT_EACH (kinds_telephony_cluster, cluster, view, NULL)

@@ -11,7 +11,6 @@
 #include "cluster/services/directory/topology.h"
 #include "proto/auth/address.h"
 #include "replication/raft/command.h"
-#include "replication/raft/level.h"
 #include "replication/read/read.h"
 #include "replication/read/read_node.h"
 #include "replication/read/read_object.h"
@@ -201,7 +200,7 @@ Peering__Authorities *peer_info_authorities(const struct statedb_view *view,
 {
     const Store__PeeringRow *identity = read_peer_identity(view, arena);
 
-    if (!identity || !read_node_has_level(view, LEVEL_PEER_AUTHORITIES))
+    if (!identity)
         return NULL;
     const struct read_peer_list all = read_peer_all(view, arena);
     Peering__Authorities *own = arena_zeroed(arena, sizeof(*own));

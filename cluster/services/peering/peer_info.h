@@ -25,7 +25,7 @@ Peering__ClusterInfo *peer_info_own(const struct statedb_view *view, struct aren
 
 /* Where peers reach this node, and where its users log in. */
 Peering__Endpoint *peer_info_endpoint(const struct node_config *node, struct arena *arena);
-/* Its other ports for clients. Level 4. */
+/* Its other ports for clients. */
 Peering__ClientPorts *peer_info_ports(const struct node_config *node,
                                       const Peering__Endpoint *endpoint, struct arena *arena);
 
@@ -49,7 +49,7 @@ uint64_t peer_info_find(const struct statedb_view *view, const char *authority,
 /* Appends the CAs of which a peer's certificates may be. */
 void peer_info_add_trusted(const Store__PeerRow *row, struct strbuf *out);
 
-/* What this cluster tells its peers about CAs. NULL: a node has an earlier release. */
+/* What this cluster tells its peers about CAs. NULL: it has no peering identity. */
 Peering__Authorities *peer_info_authorities(const struct statedb_view *view,
                                             struct arena *arena);
 /* Validates a peer's. Returns NULL or an error text. */

@@ -17,9 +17,7 @@
 #include "cluster/services/pgfeed/pgfeed_runner.h"
 #include "cluster/services/pgfeed/pgfeed_state.h"
 #include "presenced/admin/v1/feed.rpc.h"
-#include "replication/raft/level.h"
 #include "replication/read/read_compliance.h"
-#include "replication/read/read_node.h"
 #include "replication/replica.h"
 
 enum {
@@ -90,11 +88,6 @@ static bool pgfeed_stage(struct object_edit *edit)
         return object_value_fail(&edit->error, RPC_STATUS_FAILED_PRECONDITION,
                                  "presencectl feed list", "a cluster has at most %d feeds",
                                  PGFEED_COUNT_MAX);
-    if (feed && (feed->outbound_rows || strchr(feed->host, ',')) &&
-        !read_node_has_level(edit->view, LEVEL_PGFEED_HOST_LISTS))
-        return object_value_fail(
-            &edit->error, RPC_STATUS_FAILED_PRECONDITION, "presencectl cluster status",
-            "several hosts and outbound_rows need all nodes to be upgraded");
     if ((feed && !pgfeed_check_certificates(edit, feed)) || !object_edit_put(edit))
         return false;
     if (!feed) {

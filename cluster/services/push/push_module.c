@@ -11,8 +11,6 @@
 #include "cluster/services/push/push_provider.h"
 #include "presenced/admin/v1/push.rpc.h"
 #include "proto/auth/web_push.h"
-#include "replication/raft/level.h"
-#include "replication/read/read_node.h"
 #include "replication/replica.h"
 
 /* ---- Apps ------------------------------------------------------------------------------- */
@@ -52,12 +50,7 @@ static bool push_stage_app(struct object_edit *edit)
         return object_value_fail(&edit->error, RPC_STATUS_INVALID_ARGUMENT, NULL, "%s", fault);
     if (app) {
         CLEANUP(strbuf_done) struct strbuf key = {0};
-        const bool is_web = push_provider_of(app) == PUSH_PROVIDER_WEB;
-        /* An older leader would take the endpoints for invalid FCM tokens. */
-        if (is_web && !read_node_has_level(edit->view, LEVEL_WEB_PUSH))
-            return object_value_fail(&edit->error, RPC_STATUS_FAILED_PRECONDITION,
-                                     "finish the upgrade", "a node's release lacks Web Push");
-        if (is_web)
+        if (push_provider_of(app) == PUSH_PROVIDER_WEB)
             (void)web_push_public_key(app->key, &key);
         app->public_key = arena_text(edit->arena, strbuf_span(&key));
     }

@@ -81,9 +81,7 @@ static void probe_answered(const struct node_call_answer *answer, void *arg)
     enum restore_verdict_link link = RESTORE_VERDICT_LINK_UNREACHABLE;
     ProtobufCMessage *message = NULL;
 
-    if (answer->status == RPC_STATUS_UNIMPLEMENTED) {
-        link = RESTORE_VERDICT_LINK_UNSUPPORTED;
-    } else if (answer->status == RPC_STATUS_UNAUTHENTICATED) { /* it has removed the original */
+    if (answer->status == RPC_STATUS_UNAUTHENTICATED) { /* it has removed the original */
         link = RESTORE_VERDICT_LINK_DOWN;
     } else if (answer->status == RPC_STATUS_OK &&
                rpc_message_unpack(&peering__link_state__descriptor, answer->body, &p->arena,

@@ -30,7 +30,6 @@ static bool verdict_may_run(const Store__RestoreRecord *record,
 {
     const bool is_checking = record->state == RESTORE_RECORD_CHECKING;
     const char *linked = verdict_peer_with(e, RESTORE_VERDICT_LINK_ALIVE);
-    const char *old = verdict_peer_with(e, RESTORE_VERDICT_LINK_UNSUPPORTED);
 
     if (e->node == RESTORE_VERDICT_NODE_RUNS)
         strbuf_printf(why, "node %s of the original cluster answered", e->node_name);
@@ -41,12 +40,6 @@ static bool verdict_may_run(const Store__RestoreRecord *record,
                       "a cluster with another CA answered at the address of the original's "
                       "node %s",
                       e->node_name);
-    else if (is_checking && !record->is_confirmed && old &&
-             e->node == RESTORE_VERDICT_NODE_SILENT)
-        strbuf_printf(why,
-                      "node %s of the original cluster is unreachable, and the version of peer "
-                      "%s cannot say whether it runs",
-                      e->node_name, old);
     else
         return false;
     return true;

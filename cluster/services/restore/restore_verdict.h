@@ -23,7 +23,6 @@ enum restore_verdict_node {
 };
 enum restore_verdict_link {
     RESTORE_VERDICT_LINK_UNREACHABLE,
-    RESTORE_VERDICT_LINK_UNSUPPORTED, /* the peer's version cannot say */
     RESTORE_VERDICT_LINK_DOWN,
     RESTORE_VERDICT_LINK_UNDECIDED, /* it was alive a moment ago */
     RESTORE_VERDICT_LINK_ALIVE,

@@ -150,12 +150,9 @@ static void watch_note_answer(struct restore_watch *w, const Store__RestoreRecor
         peer->link == RESTORE_VERDICT_LINK_UNREACHABLE ||
         (peer->link > RESTORE_VERDICT_LINK_DOWN && !is_final))
         return;
-    /* Positions are times, and an original that was stopped for a takeover ran until then. */
-    const bool is_estimated =
-        peer->link == RESTORE_VERDICT_LINK_UNSUPPORTED && record->is_confirmed;
     w->peers[w->peer_count++] =
         (struct watch_peer){.id = peer->id,
-                            .used = is_estimated ? record->changed_us : peer->position,
+                            .used = peer->position,
                             .delivered = MIN(peer->position, record->backup_us)};
 }
 

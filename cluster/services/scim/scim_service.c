@@ -12,8 +12,6 @@
 #include "cluster/services/scim/scim_user.h"
 #include "proto/http/http_params.h"
 #include "proto/scim/scim_discovery.h"
-#include "replication/raft/level.h"
-#include "replication/read/read_node.h"
 #include "replication/replica.h"
 
 #define SERVICE_SEARCH ".search"
@@ -202,10 +200,6 @@ static bool service_stage_source(struct object_edit *edit)
     Admin__ScimSource *source = edit->object;
     const bool is_confirmed = source && source->confirm_losses;
 
-    if (!read_node_has_level(edit->view, LEVEL_SCIM))
-        return object_value_fail(&edit->error, RPC_STATUS_FAILED_PRECONDITION,
-                                 "finish the upgrade",
-                                 "SCIM needs the new version on every node");
     if (source)
         source->confirm_losses = false;
     (void)object_edit_put(edit);

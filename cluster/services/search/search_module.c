@@ -4,22 +4,15 @@
 #include <stdlib.h>
 
 #include "base/event/loop.h"
-#include "base/sys/log.h"
 #include "base/util/cleanup.h"
 #include "base/util/container_of.h"
-#include "base/util/err.h"
 #include "base/util/mem.h"
 #include "cluster/services/core/services_context.h"
-#include "cluster/services/core/services_propose.h"
 #include "cluster/services/directory/directory_index.h"
 #include "cluster/services/directory/directory_profile.h"
-#include "cluster/services/jobs/job_module.h"
-#include "cluster/services/peering/peer_info.h"
 #include "cluster/services/peering/peer_user.h"
 #include "proto/rpc/rpc_message.h"
-#include "replication/raft/level.h"
 #include "replication/read/read.h"
-#include "replication/read/read_node.h"
 #include "replication/read/read_peer.h"
 #include "replication/replica.h"
 
@@ -119,7 +112,6 @@ struct search_keeper {
     struct directory_index *index;
     struct wheel_timer timer;
     unsigned policy; /* peer_user_policy() at the last poll */
-    bool had_level;  /* LEVEL_PEER_POLICY at the last poll */
     bool is_closed;
 };
 
@@ -149,36 +141,13 @@ static void search_discarded(struct message *message)
     abort();
 }
 
-static void search_sync_answered(int rc, const Store__Result *result, void *arg)
-{
-    (void)result, (void)arg;
-    if (rc < 0)
-        log_warn("search: a peer may not know of a setting; run presencectl peer sync",
-                 LOG_STR("why", err_name(rc)));
-}
-
-/* Below LEVEL_PEER_POLICY, this also does the work of apply_peer_policy_changed(). */
 static void search_follow_setting(struct search_keeper *k)
 {
-    CLEANUP(arena_done) struct arena arena = {0};
-    const struct statedb_view *view = replica_view(k->services->replica);
-    const unsigned changed = peer_user_policy(view) ^ k->policy;
-    const bool had_level = k->had_level; /* the level may have risen after the change */
+    const unsigned policy = peer_user_policy(replica_view(k->services->replica));
 
-    k->policy ^= changed;
-    k->had_level = read_node_has_level(view, LEVEL_PEER_POLICY);
-    if (changed & PEER_USER_OVERRIDES_VCARD)
+    if ((policy ^ k->policy) & PEER_USER_OVERRIDES_VCARD)
         directory_index_invalidate(k->index);
-    if (!changed || had_level || !job_module_is_runner(k->services))
-        return;
-    const struct read_peer_list peers = read_peer_all(view, &arena);
-    for (size_t i = 0; i < peers.count; i++) {
-        Store__PeerChange change = STORE__PEER_CHANGE__INIT;
-        const Store__Command command = peer_info_command(&change);
-        change.step = STORE__PEER_CHANGE__STEP__SYNC;
-        change.peer_id = peers.rows[i]->id;
-        services_propose_for(k->services, &command, search_sync_answered, NULL);
-    }
+    k->policy = policy;
 }
 
 static void search_poll(struct wheel_timer *timer, void *arg)

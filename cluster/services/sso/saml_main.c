@@ -41,9 +41,7 @@ static bool saml_read_fields(char **fields)
     size_t at = 0, count = 0;
     for (; count < FIELDS && at < size; at += strlen(input + at) + 1)
         fields[count++] = input + at;
-    /* A server of the previous release, which still runs after the package was upgraded, does
-     * not send the last field. */
-    return count >= FIELD_TRANSPORT && at == size;
+    return count == FIELDS && at == size;
 }
 
 /* ---- Key transport (XML Encryption 1.1, 5.5) -------------------------------------------- */
@@ -120,7 +118,7 @@ static int saml_transport_read(xmlSecTransform *transform, xmlNode *method,
     const bool is_oaep = !xmlStrEqual(transform->id->href, BAD_CAST SAML_RESPONSE_RSA_1_5);
     const char *allowed = saml_fields[FIELD_TRANSPORT];
     (void)context;
-    if (!is_oaep && allowed && strcmp(allowed, "rsa-oaep") == 0) {
+    if (!is_oaep && strcmp(allowed, "rsa-oaep") == 0) {
         (void)printf("the key transport \"" SAML_RESPONSE_RSA_1_5 "\" is refused; choose "
                      "RSA-OAEP at the provider, or see idp update --key-transport");
         saml_exit(SAML_VERIFIER_REFUSED);

@@ -9,9 +9,7 @@
 #include "cluster/services/ldap/ldap_auth.h"
 #include "cluster/services/sso/sso_site.h"
 #include "proto/rpc/object/kinds_telephony.h"
-#include "replication/raft/level.h"
 #include "replication/read/read.h"
-#include "replication/read/read_node.h"
 
 enum { LOCKOUTS_MAX = 1000 };
 
@@ -188,11 +186,6 @@ bool sso_only_stage(struct object_edit *edit)
     /* Lockouts are accepted anew each time. */
     if (!sso->only && former && former->only)
         sso->accept_lockouts = false;
-    if ((sso->only || sso->n_recovery_users) &&
-        !read_node_has_level(edit->view, LEVEL_SSO_ONLY))
-        return object_value_fail(&edit->error, RPC_STATUS_FAILED_PRECONDITION,
-                                 "upgrade all nodes first",
-                                 "a node of an earlier release would still accept passwords");
     if (!sso->only || (former && former->only))
         return true;
     const Admin__Lockouts *list = lockout_list(edit->view, sso, edit->arena);

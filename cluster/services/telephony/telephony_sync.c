@@ -137,7 +137,7 @@ static void keysync_stored(int rc, const Store__Result *result, void *arg)
         (void)snprintf(text, sizeof(text), "the result of the sync cannot be stored: %s",
                        rc == ERR_NOT_LEADER ? "the cluster has no leader"
                        : rc < 0             ? err_name(rc)
-                                            : "not all nodes are upgraded");
+                                            : "the store refused it");
         keysync_end(arg, RPC_STATUS_UNAVAILABLE, text);
     }
 }

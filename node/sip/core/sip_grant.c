@@ -17,14 +17,12 @@ struct grant_stamp sip_grant_stamp(const struct sip_incoming *request, struct sp
     return stamp;
 }
 
-bool sip_grant_has_ended(const struct sip_context *context, const struct record *record,
-                         struct span user, struct grant_stamp stamp, struct span binding_id)
+bool sip_grant_has_ended(const struct sip_context *context, struct span user,
+                         struct grant_stamp stamp, struct span binding_id)
 {
     CLEANUP(strbuf_done) struct strbuf resource = {0};
     const struct statedb_view *view = replica_view(context->replica);
     struct grant grant = {.kind = GRANT_SIP, .user = user, .stamp = stamp};
-    if (!stamp.login_ms) /* written by 0.2.0 */
-        grant.stamp.login_ms = grant.issued_ms = record->version / 1000;
     if (binding_id.size)
         strbuf_printf(&resource, GRANT_SIP_RESOURCE_PREFIX "%.*s", SPAN_ARG(binding_id));
     grant.client = resource.data;

@@ -12,5 +12,5 @@ struct sip_incoming;
 struct grant_stamp sip_grant_stamp(const struct sip_incoming *request, struct span user);
 
 /* Whether the grant in a record has ended. binding_id: SPAN_NONE for a dialog. */
-bool sip_grant_has_ended(const struct sip_context *context, const struct record *record,
-                         struct span user, struct grant_stamp stamp, struct span binding_id);
+bool sip_grant_has_ended(const struct sip_context *context, struct span user,
+                         struct grant_stamp stamp, struct span binding_id);

@@ -5,7 +5,7 @@
 #include "base/util/strbuf.h"
 #include "node/sip/transport/sip_hop.h"
 
-/* Older nodes read a transport modulo 3, so they take this one for TLS. */
+/* In a record, a transport modulo 3 is the one that carries it. */
 enum { SIP_RECORD_WSS = SIP_HOP_WSS + SIP_HOP_TLS };
 
 static bool sip_record_is_rest_zero(const struct sip_record_field *fields, const char *object)

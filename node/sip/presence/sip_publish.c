@@ -160,9 +160,6 @@ static bool sip_publish_read(struct publish_wait *wait, bool is_dialog)
     if (is_dialog)
         wait->change.content =
             dialog.is_partial ? PUBLICATION_DIALOGS_PARTIAL : PUBLICATION_DIALOGS_FULL;
-    else if (pidf.fields.tuple_count == 1 && span_is(pidf.fields.tuples->id, "phone") &&
-             !wait->change.key.size && sip_publish_is_from_cluster(request))
-        wait->change.key = request->trunk; /* a trunk of an earlier version has no header */
     wait->change.state = is_dialog ? call_state_new(dialog.dialogs, dialog.count)
                                    : presence_state_new(&pidf.fields);
     return true;

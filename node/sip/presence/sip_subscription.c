@@ -229,8 +229,7 @@ static void subscription_end_if_revoked(struct sip_subscription *s)
 {
     struct sip_dialog dialog;
     sip_subscription_read(s, &dialog);
-    if (sip_grant_has_ended(s->notifier->context, s->record, dialog.subscriber, dialog.stamp,
-                            SPAN_NONE))
+    if (sip_grant_has_ended(s->notifier->context, dialog.subscriber, dialog.stamp, SPAN_NONE))
         sip_subscription_end(s, NULL,
                              dialog.flags & SIP_DIALOG_FROM_TRUNK ? "deactivated" : "rejected");
 }

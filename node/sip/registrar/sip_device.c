@@ -57,8 +57,6 @@ static void device_report(const struct sip_bindings_entry *entry, uint64_t forme
     const struct sip_context *context = entry->registrar->context;
     const struct sip_bindings_value binding = sip_bindings_read(entry->record);
     const uint32_t lifetime_s = device_lifetime(entry->registrar, binding.user, binding.device);
-    if (!binding.device) /* registered at a node of an earlier version */
-        return;
     hub_publish_set_device(
         context->hub, binding.user,
         &(struct publication_device){binding.device, former,

@@ -268,7 +268,7 @@ bool sip_registrar_has_ended(const struct sip_registrar *registrar, struct span 
     if (!record)
         return true;
     const struct sip_bindings_value value = sip_bindings_read(record);
-    return sip_grant_has_ended(registrar->context, record, value.user, value.stamp, id);
+    return sip_grant_has_ended(registrar->context, value.user, value.stamp, id);
 }
 
 void sip_registrar_check_user(struct sip_registrar *registrar, struct span user)

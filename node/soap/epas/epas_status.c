@@ -177,8 +177,6 @@ static void status_confirm(struct epas_call *call, const char *element, const ch
 {
     const char *wanted =
         epas_call_text(call, xml_node_child(call->envelope.operation, element, NULL));
-    if (strcmp(wanted, "WhenLoggedIn") == 0) /* the spelling of release 0.3.0 */
-        wanted = "When Logged In";
     xml_builder_open(&call->out, "epas:status");
     epas_call_close_status(
         call,

@@ -316,8 +316,6 @@ void oauth_authorize_finish(const struct sso_login *login)
     struct oauth_call *call = login->call;
     struct authorize *a = call->state = arena_zeroed(call->arena, sizeof(*a));
     a->issuer = oauth_call_parameter(call, "iss");
-    if (!a->issuer[0]) /* the login began at a node of 0.2.0 */
-        a->issuer = oauth_call_url(call->http, "");
     if (oauth_call_is_enabled(call) && authorize_read(call, a))
         authorize_issue(call, &login->account, login);
 }

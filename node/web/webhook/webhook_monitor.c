@@ -17,8 +17,6 @@
 #include "cluster/services/object/object_store.h"
 #include "node/web/webhook/webhook_send.h"
 #include "replication/commit_send.h"
-#include "replication/raft/level.h"
-#include "replication/read/read_node.h"
 #include "replication/replica.h"
 
 enum {
@@ -116,8 +114,6 @@ static bool monitor_write(struct monitor_hook *h, struct arena *arena, uint64_t 
     const struct web_context *web = h->monitor->web;
     const struct statedb_view *view = replica_view(web->replica);
 
-    if (!read_node_has_level(view, LEVEL_WEBHOOK_STATUS))
-        return false;
     Admin__WebhookStatus *status = webhook_status_read(view, h->uuid, arena);
     const uint64_t interval_ms = webhook_status_merge(status, &h->outcomes);
     if (interval_ms == 0 || (h->written_ms && now_ms < h->written_ms + interval_ms))

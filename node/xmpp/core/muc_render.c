@@ -16,9 +16,7 @@
 #include "proto/xmpp/ext/avatar.h"
 #include "proto/xmpp/muc/muc_message.h"
 #include "proto/xmpp/muc/muc_presence.h"
-#include "replication/raft/level.h"
 #include "replication/read/read_archive_id.h"
-#include "replication/read/read_node.h"
 #include "replication/read/read_room.h"
 
 /* ---- Conversions ------------------------------------------------------------------------- */
@@ -318,7 +316,7 @@ struct xml_node *muc_render(struct arena *arena, const struct xmpp_session *f,
         muc_render_add_sender(arena, n, p);
     xml_node_set(arena, n, "to", session_info_address(f->session));
     if (p->index && p->class == PACKET_ARCHIVED && !span_is_none(im_resource(p->to)) &&
-        p->kind != PACKET_HEADLINE && read_node_has_level(im_view(f->im), LEVEL_LARGE_ROOMS))
+        p->kind != PACKET_HEADLINE)
         xmpp_render_archive_id(arena, f, p, false, n);
     *ret_kind = span_is(n->name, "presence")   ? STANZA_PRESENCE
                 : feed || packet_is_message(p) ? STANZA_MESSAGE

@@ -18,7 +18,6 @@
 #include "proto/xml/xml_writer.h"
 #include "proto/xmpp/core/xmpp_ns.h"
 #include "replication/apply/refusal.h"
-#include "replication/read/read_node.h"
 #include "replication/read/read_wall.h"
 
 /* Bytes of an answer, which can be larger than any stanza that was received. */
@@ -102,15 +101,6 @@ void xmpp_iq_fail_with(const struct xmpp_iq *iq, struct xml_node *error)
 const struct statedb_view *xmpp_iq_view(const struct xmpp_iq *iq)
 {
     return im_view(im_worker_im(iq->worker));
-}
-
-bool xmpp_iq_require_level(const struct xmpp_iq *iq, uint32_t level)
-{
-    if (read_node_has_level(xmpp_iq_view(iq), level))
-        return true;
-    xmpp_iq_fail_with(iq, stanza_error_node(iq->arena, STANZA_ERROR_RESOURCE_CONSTRAINT,
-                                            "not available until all nodes are upgraded"));
-    return false;
 }
 
 /* Ticket format: the strings of struct xmpp_iq_asked, each preceded by its 4-byte size. */

@@ -40,9 +40,6 @@ void xmpp_iq_fail_with(const struct xmpp_iq *iq, struct xml_node *error);
 /* Answers that a wall forbids the request. */
 void xmpp_iq_fail_walled(struct xmpp_iq *iq);
 
-/* Fails the request and returns false unless all nodes support this command level. */
-bool xmpp_iq_require_level(const struct xmpp_iq *iq, uint32_t level);
-
 /* Writes a stanza to the client before the reply, such as an archive result. */
 void xmpp_iq_write(const struct xmpp_iq *iq, const struct xml_node *stanza);
 

@@ -413,14 +413,6 @@ void xmpp_render_item_of_row(struct span contact, const Store__RosterRow *row,
     }
 }
 
-/* A suffix shows that all nodes were upgraded, which saves reading their rows for each push. */
-static enum cluster_settings_visibility render_roster_mode(const struct xmpp_session *f)
-{
-    return f->roster_suffix && f->roster_suffix[0]
-               ? directory_profile_visibility(im_view(f->im))
-               : directory_profile_roster_mode(im_view(f->im));
-}
-
 void xmpp_render_roster_item(void *arg, struct span contact, const Store__RosterRow *row,
                              uint64_t version, struct strbuf *out)
 {
@@ -436,9 +428,9 @@ void xmpp_render_roster_item(void *arg, struct span contact, const Store__Roster
         *item =
             (struct roster_stanza_item){.jid = contact, .subscription = ROSTER_STANZA_REMOVE};
     if (row && row->is_listed && !row->name[0])
-        item->name =
-            directory_profile_item_name(im_view(f->im), render_roster_mode(f),
-                                        session_user(f->session), contact, row, &arena);
+        item->name = directory_profile_item_name(
+            im_view(f->im), directory_profile_visibility(im_view(f->im)),
+            session_user(f->session), contact, row, &arena);
     strbuf_printf(&ver, "%.*s%s", SPAN_ARG(id), f->roster_suffix ? f->roster_suffix : "");
     render_node(out, roster_stanza_push(&arena, session_info_address(f->session), id,
                                         strbuf_span(&ver), item));

@@ -11,7 +11,6 @@
 #include "proto/auth/address.h"
 #include "proto/xmpp/core/xmpp_ns.h"
 #include "proto/xmpp/muc/muc_presence.h"
-#include "replication/apply/chat/apply_message.h"
 #include "replication/read/read.h"
 #include "replication/read/read_account.h"
 #include "replication/read/read_address.h"
@@ -21,8 +20,7 @@
 /* An archive as it was before the call wrote to it. */
 struct history_archive {
     bool exists, is_off, is_standard, had_other_holder;
-    uint64_t end_us;     /* before level 3: of its last message */
-    uint64_t start_us;   /* from level 3: no live message is older */
+    uint64_t start_us;   /* no live message is older */
     uint64_t expired_us; /* retention deletes older messages */
 };
 
@@ -35,7 +33,6 @@ enum history_verdict {
     HISTORY_DELETED,
     HISTORY_PRESENT,
     HISTORY_WANTED,
-    HISTORY_TOO_OLD,
     HISTORY_UNREADABLE,
 };
 
@@ -104,9 +101,7 @@ static const struct history_archive *history_archive_of(struct import_migration 
         is_room ? 0 : read_address_had_other_holder(m->in.view, owner, m->in.arena);
     archive->start_us = m->call->now_us;
     if (rc < 0 || other < 0 ||
-        (rc == 1 &&
-         (m->call->places_history ? history_read_start(m->call, owner, &archive->start_us)
-                                  : read_archive_end(m->in.view, owner, &archive->end_us)) < 0))
+        (rc == 1 && history_read_start(m->call, owner, &archive->start_us) < 0))
         return NULL;
     archive->had_other_holder = other == 1;
     const bool is_standard = policy.kind == STORE__ARCHIVE_POLICY__KIND__STANDARD;
@@ -125,20 +120,6 @@ static const struct history_archive *history_archive_of(struct import_migration 
 
 /* ---- Verdicts --------------------------------------------------------------------------- */
 
-/* Before level 3, an archive grows only at its end. */
-static enum history_verdict history_judge_appended(struct history_message *h, struct span owner,
-                                                   struct span with, uint64_t end_us)
-{
-    const uint64_t us = h->put->original_us;
-
-    if (us > end_us + (h->put->id[0] ? IMPORT_EARLIER_CLOCKS_US : 0))
-        return HISTORY_WANTED;
-    const int rc = import_archived_take(&h->m->in, h->put, owner, with, false);
-    if (rc != 0)
-        return rc < 0 ? HISTORY_UNREADABLE : HISTORY_PRESENT;
-    return us >= end_us ? HISTORY_WANTED : HISTORY_TOO_OLD;
-}
-
 /* with: SPAN_NONE for a room. */
 static enum history_verdict history_judge(struct history_message *h, struct span owner,
                                           struct span with, enum import_earlier_place place,
@@ -147,7 +128,7 @@ static enum history_verdict history_judge(struct history_message *h, struct span
     struct xep0227_import *in = &h->m->in;
     const uint64_t us = h->put->original_us;
 
-    int rc = h->put->imported ? import_earlier_take(in, h->put, h->fingerprint, place) : 0;
+    int rc = import_earlier_take(in, h->put, h->fingerprint, place);
     if (rc != 0)
         return rc < 0 ? HISTORY_UNREADABLE : HISTORY_PRESENT;
     const struct history_archive *archive = history_archive_of(h->m, owner, span_is_none(with));
@@ -159,8 +140,6 @@ static enum history_verdict history_judge(struct history_message *h, struct span
         return HISTORY_NO_OWNER;
     if (archive->is_off || us < archive->expired_us)
         return archive->is_off ? HISTORY_OFF : HISTORY_EXPIRED;
-    if (!h->put->imported)
-        return history_judge_appended(h, owner, with, archive->end_us);
     if (us + IMPORT_EARLIER_CLOCKS_US >= archive->start_us)
         rc = import_archived_take(in, h->put, owner, with, true);
     if (rc == 1)
@@ -180,25 +159,16 @@ static const char *const history_reasons[HISTORY_UNREADABLE + 1] = {
     [HISTORY_DELETED] = "the messages of that time were deleted here, or a party was erased",
 };
 
-static void history_report(const struct history_message *h, enum history_verdict verdict,
-                           struct span owner)
+static void history_report(const struct history_message *h, enum history_verdict verdict)
 {
-    CLEANUP(strbuf_done) struct strbuf reason = {0};
     struct import_migration *m = h->m;
 
-    if (history_reasons[verdict] && h->is_recorded) {
+    if (history_reasons[verdict] && h->is_recorded)
         import_migration_warn(m, "only in the compliance record: %s", history_reasons[verdict]);
-    } else if (history_reasons[verdict]) {
+    else if (history_reasons[verdict])
         import_migration_skip(m, history_reasons[verdict]);
-    } else if (verdict == HISTORY_UNREADABLE) {
+    else if (verdict == HISTORY_UNREADABLE)
         import_migration_refuse(m, "the store cannot be read");
-    } else if (verdict == HISTORY_TOO_OLD) {
-        strbuf_printf(&reason,
-                      "the archive of %.*s already has newer messages; run the command again "
-                      "once every node has the new version",
-                      SPAN_ARG(owner));
-        import_migration_refuse(m, reason.data);
-    }
 }
 
 static void history_store(const struct history_message *h, bool for_sender, bool for_recipient)
@@ -209,26 +179,17 @@ static void history_store(const struct history_message *h, bool for_sender, bool
                                   : 1;
 
     if (rc < 0)
-        history_report(h, HISTORY_UNREADABLE, SPAN_NONE);
+        history_report(h, HISTORY_UNREADABLE);
     if (!for_sender && !for_recipient && rc != 0)
         return;
-    if (put->imported) {
-        put->imported->for_sender = for_sender;
-        put->imported->for_recipient = for_recipient;
-        put->imported->for_record = rc == 0;
-    } else {
-        put->past_of = import_output_text(
-            &h->m->in, for_sender && for_recipient
-                           ? SPAN(APPLY_MESSAGE_PAST_OF_BOTH)
-                           : address_bare_of(span_text(for_sender ? put->from : put->to)));
-    }
+    put->imported->for_sender = for_sender;
+    put->imported->for_recipient = for_recipient;
+    put->imported->for_record = rc == 0;
     import_output_add(&h->m->in, STORE__COMMAND__BODY_MESSAGE_PUT)->message_put = put;
 }
 
 static void history_begin(struct history_message *h, const Admin__MigratedMessage *item)
 {
-    if (!h->m->call->places_history)
-        return;
     h->fingerprint = import_earlier_begin(&h->m->in, h->put);
     h->put->imported->is_outbound = item->is_outbound;
     h->is_recorded = item->is_recorded && !item->nick[0];
@@ -251,7 +212,7 @@ static void history_add_chat(struct history_message *h, const Admin__MigratedMes
                                     is_planned[i] && h->m->call->is_dry_run);
     const size_t decisive = verdicts[1] > verdicts[0];
     const enum history_verdict other = verdicts[1 - decisive];
-    history_report(h, verdicts[decisive], parties[decisive]);
+    history_report(h, verdicts[decisive]);
     history_store(h, verdicts[0] == HISTORY_WANTED, verdicts[1] == HISTORY_WANTED);
     if (verdicts[decisive] == HISTORY_WANTED &&
         (other == HISTORY_OTHER_HOLDER || other == HISTORY_DELETED))
@@ -325,7 +286,7 @@ static void history_add_groupchat(struct import_migration *m,
     history_begin(&h, item);
     const enum history_verdict verdict =
         history_judge(&h, address, SPAN_NONE, IMPORT_EARLIER_RECIPIENT, true);
-    history_report(&h, verdict, address);
+    history_report(&h, verdict);
     history_store(&h, false, verdict == HISTORY_WANTED);
 }
 
@@ -354,7 +315,7 @@ void import_history_add(struct import_migration *m, const Admin__MigratedMessage
         return;
     const int live = item->is_recorded ? import_earlier_is_live(&m->in, h.put) : 0;
     if (live < 0)
-        history_report(&h, HISTORY_UNREADABLE, SPAN_NONE);
+        history_report(&h, HISTORY_UNREADABLE);
     if (live > 0)
         import_migration_skip(m, "the message was sent here, and a feed has written this row");
     if (live != 0)
@@ -366,6 +327,5 @@ void import_history_add(struct import_migration *m, const Admin__MigratedMessage
         history_store(&h, false, false);
     else
         import_migration_skip(m,
-                              "it belongs only in the compliance record, which takes it once "
-                              "every node has the new version");
+                              "it belongs neither in an archive nor in the compliance record");
 }

@@ -3,8 +3,7 @@
  * and to the compliance record.
  *
  * Each of these places is checked on its own, so a later run can add a user's side of a
- * conversation. Before command level 3 nothing is recorded, and a message that is older than an
- * archive's last one is refused rather than stored with a wrong time. */
+ * conversation. */
 #pragma once
 
 #include "node/xmpp/import/import_migration.h"

@@ -157,13 +157,10 @@ static Store__RoomAffiliation members_follow(struct import_migration *m,
         former = here; /* a new ban takes away nothing that was given here */
     const enum read_source_verdict verdict =
         read_source_compare(former, wanted.affiliation, here);
-    const bool is_taken =
-        verdict == READ_SOURCE_TAKE && (m->call->places_history || here == MEMBERS_NONE);
+    const bool is_taken = verdict == READ_SOURCE_TAKE;
     if (is_taken)
         import_rooms_step(m, import_rooms_change(m, room), wanted.address, wanted.affiliation)
             ->reason = wanted.reason;
-    else if (verdict == READ_SOURCE_TAKE)
-        import_migration_skip(m, READ_SOURCE_UPGRADE);
     else if (verdict == READ_SOURCE_KEEP && wanted.affiliation == MEMBERS_OUTCAST)
         import_migration_skip(
             m, "the user is banned at the source, but the affiliation was changed here");

@@ -42,10 +42,8 @@ bool import_merge_wants(struct xep0227_import *in, const char *kind, struct span
 
     strbuf_printf(&item, "%s %.*s", kind, SPAN_ARG(name));
     Store__SourceRow *digest =
-        in->keeps_digests
-            ? read_source(in->is_merge ? in->view : NULL, KEYSPACE_SOURCE_IMPORTED, in->user,
-                          item.data, 0, in->arena)
-            : NULL;
+        read_source(in->is_merge ? in->view : NULL, KEYSPACE_SOURCE_IMPORTED, in->user,
+                    item.data, 0, in->arena);
     const bool was_imported = in->is_merge && digest && merge_was_imported(in, digest);
     if (in->is_merge && is_present) {
         in->skipped++;

@@ -8,13 +8,11 @@
 #include "node/xmpp/import/import_merge.h"
 #include "proto/auth/address.h"
 #include "proto/xml/xml_writer.h"
-#include "proto/xmpp/core/delay.h"
 #include "proto/xmpp/core/xmpp_ns.h"
 #include "proto/xmpp/core/xmpp_time.h"
 #include "proto/xmpp/im/message_class.h"
 #include "replication/read/read.h"
 #include "replication/read/read_account.h"
-#include "replication/read/read_archive.h"
 #include "replication/read/read_backup.h"
 #include "replication/read/read_expiry.h"
 #include "replication/read/read_history.h"
@@ -88,28 +86,14 @@ static uint64_t import_delay_us(const struct xml_node *parent)
 
 /* ---- Duplicate detection for merges ------------------------------------------------------ */
 
-/* kind names a set: the inbox, the archive, or one time in the archive. */
-static void **import_message_slot(struct xep0227_import *in, const char *kind, const char *from,
-                                  const char *id, ProtobufCBinaryData body)
+static void **import_offline_slot(struct xep0227_import *in, const char *from, const char *id,
+                                  ProtobufCBinaryData body)
 {
     CLEANUP(strbuf_done) struct strbuf key = {0};
     strbuf_printf(&key, "%s %s ", from, id);
     strbuf_add(&key, span_of(body.data, body.len));
     const uint64_t hash = hashmap_hash(strbuf_span(&key));
-    return import_output_slot(in, kind, span_of(&hash, sizeof(hash)));
-}
-
-struct import_scan {
-    struct xep0227_import *in;
-    const char *kind;
-};
-
-static bool import_note_archived(const struct read_archive_row *row, void *arg)
-{
-    const struct import_scan *scan = arg;
-    const Store__MessageRow *m = row->message;
-    *import_message_slot(scan->in, scan->kind, m->from, m->id, m->body) = scan->in;
-    return true;
+    return import_output_slot(in, "inbox", span_of(&hash, sizeof(hash)));
 }
 
 static void import_note_offline(struct xep0227_import *in)
@@ -117,29 +101,8 @@ static void import_note_offline(struct xep0227_import *in)
     READ_EACH (read_inbox, it, in->view, span_text(in->user), 0, NULL) {
         READ_OWNED Store__MessageRow *m = NULL;
         if (read_message(in->view, it.index, &m) == 1)
-            *import_message_slot(in, "inbox", m->from, m->id, m->body) = in;
+            *import_offline_slot(in, m->from, m->id, m->body) = in;
     }
-}
-
-/* In a merge: whether the archive already has the message at this time (0: at any time). */
-static bool import_is_archived(struct xep0227_import *in, const Store__MessagePut *put,
-                               uint64_t us)
-{
-    CLEANUP(strbuf_done) struct strbuf kind = {0};
-    if (!in->is_merge || !in->view)
-        return false;
-    strbuf_add_number(&kind, us);
-    void **scanned = import_output_slot(in, "scanned", strbuf_span(&kind));
-    const struct read_archive_query query = {
-        .with = SPAN_NONE, .start_us = us, .end_us = us, .max = UINT32_MAX};
-    bool is_complete = false;
-    if (!*scanned)
-        (void)read_archive(in->view, span_text(in->user), &query, import_note_archived,
-                           &(struct import_scan){in, kind.data}, &is_complete);
-    *scanned = in;
-    const bool is_found = *import_message_slot(in, kind.data, put->from, put->id, put->body);
-    in->skipped += is_found;
-    return is_found;
 }
 
 /* ---- Elements --------------------------------------------------------------------------- */
@@ -161,9 +124,9 @@ void import_messages_offline(struct xep0227_import *in, const struct xml_node *e
         CLEANUP(strbuf_done) struct strbuf name = {0};
         strbuf_add_number(&name, us);
         strbuf_add_number(&name, read_history_fingerprint(put));
-        if (!import_merge_wants(
-                in, "offline", strbuf_span(&name),
-                *import_message_slot(in, "inbox", put->from, put->id, put->body) != NULL))
+        if (!import_merge_wants(in, "offline", strbuf_span(&name),
+                                *import_offline_slot(in, put->from, put->id, put->body) !=
+                                    NULL))
             continue;
         put->to = import_output_user(in);
         put->class_ = STORE__MESSAGE_CLASS__QUEUE; /* the archive has its own copy */
@@ -249,36 +212,16 @@ static void import_placed(struct xep0227_import *in, const struct xml_node *n,
 static void import_archived(struct xep0227_import *in, struct xml_node *n, uint64_t us)
 {
     Store__MessagePut *put = import_messages_convert(in, n);
-    if (!put || (!in->places_history && import_is_archived(in, put, us)))
+    if (!put)
         return;
-    if (!import_is_user(in, put->from) && !import_is_user(in, put->to)) {
+    if (!import_is_user(in, put->from) && !import_is_user(in, put->to))
         import_output_refuse(in, n, "the user is neither its sender nor its recipient");
-        return;
-    }
-    if (in->places_history) {
+    else
         import_placed(in, n, put, us);
-        return;
-    }
-    if (us < in->archive_end_us) {
-        delay_add(in->arena, n, SPAN_NONE, us);
-        put->body = import_message_body(in, n);
-        if (import_is_archived(in, put, 0))
-            return;
-        import_output_warn(in, "some messages are older than others in the archive; date "
-                               "filters find them at the time of those");
-    } else {
-        in->archive_end_us = us;
-    }
-    put->class_ = STORE__MESSAGE_CLASS__KEEP;
-    put->past_of = import_output_user(in);
-    put->original_us = in->archive_end_us;
-    import_output_add(in, STORE__COMMAND__BODY_MESSAGE_PUT)->message_put = put;
 }
 
 void import_messages_archive(struct xep0227_import *in, const struct xml_node *element)
 {
-    if (in->view && in->archive_end_us == 0)
-        (void)read_archive_end(in->view, span_text(in->user), &in->archive_end_us);
     for (const struct xml_node *result = xml_node_child(element, NULL, NULL); result;
          result = xml_node_next(result, NULL, NULL)) {
         const struct xml_node *forwarded = xml_node_child(result, "forwarded", NULL);

@@ -1,8 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* XEP-0227 import of offline messages and the archive, with their original times.
- *
- * Before command level 3, an archive grows only at its end. A message that is older than its
- * last one then gets that one's time, and keeps its own in a delay element (XEP-0203). */
+/* XEP-0227 import of offline messages and the archive, with their original times. */
 #pragma once
 
 #include "node/xmpp/import/import_output.h"

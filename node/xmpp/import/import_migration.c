@@ -61,8 +61,6 @@ Store__SourceRow *import_migration_source(struct import_migration *m, enum keysp
 void import_migration_remember(struct import_migration *m, Store__SourceRow *row,
                                bool has_change)
 {
-    if (!m->call->places_history)
-        return;
     if (has_change) {
         read_source_attach(m->in.commands[m->in.count - 1], row, m->in.arena);
         return;

@@ -24,7 +24,7 @@ void import_migration_warn(struct import_migration *m, const char *format, ...)
 Store__SourceRow *import_migration_source(struct import_migration *m, enum keyspace_source kind,
                                           const char *owner, const char *item, size_t capacity);
 /* Stores the row with the item's last command if that is the change that follows from it, or
- * else by itself. Does nothing before LEVEL_MIGRATION_SOURCES. */
+ * else by itself. */
 void import_migration_remember(struct import_migration *m, Store__SourceRow *row,
                                bool has_change);
 

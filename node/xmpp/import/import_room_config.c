@@ -186,15 +186,12 @@ Store__RoomConfig *import_room_config_merge(struct import_migration *m, Store__S
         const enum read_source_verdict verdict = read_source_compare(
             known->values[i], config_digest(source, i, arena), config_digest(here, i, arena));
         const bool is_given = !is_guess || strcmp(field, "is_members_only") == 0;
-        const bool is_taken =
-            verdict == READ_SOURCE_TAKE && m->call->places_history && is_given;
+        const bool is_taken = verdict == READ_SOURCE_TAKE && is_given;
         if (is_given)
             known->values[i] = config_digest(source, i, arena);
         if (verdict != READ_SOURCE_SAME && !is_taken)
-            import_migration_warn(m, "the option %s differs; %s", config_options[i][1],
-                                  verdict == READ_SOURCE_KEEP || !is_given
-                                      ? "it stays as it is here"
-                                      : READ_SOURCE_UPGRADE);
+            import_migration_warn(m, "the option %s differs; it stays as it is here",
+                                  config_options[i][1]);
         object_value_copy(merged, is_taken ? source : here, field);
         if (object_value_field(merged, field)->type == PROTOBUF_C_TYPE_STRING) {
             char **text = object_value_at(merged, field);

@@ -226,8 +226,8 @@ static void room_import_subject(struct import_migration *m, const struct import_
     const enum read_source_verdict verdict =
         read_source_compare(known->n_values ? known->values[0] : none, source,
                             here ? room_subject_digest(here->body, m->in.arena) : none);
-    const bool is_taken = verdict == READ_SOURCE_TAKE && (m->call->places_history || !here);
-    if (verdict != READ_SOURCE_SAME && !is_taken)
+    const bool is_taken = verdict == READ_SOURCE_TAKE;
+    if (verdict == READ_SOURCE_KEEP)
         import_migration_warn(m, "the subject differs, and stays as it is here");
     if (is_taken) {
         put->class_ = STORE__MESSAGE_CLASS__KEEP;

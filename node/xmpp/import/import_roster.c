@@ -183,7 +183,7 @@ static bool import_privacy_lists(struct xep0227_import *in, const struct xml_nod
             has_rules = has_rules || !span_is(standard, list->name) ||
                         !read_privacy_is_block(list->items[i]);
     }
-    if (!has_rules || !in->places_history) /* which has the same level */
+    if (!has_rules)
         return false;
     import_add_lists(in, lists);
     return true;

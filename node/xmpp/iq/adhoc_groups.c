@@ -10,7 +10,6 @@
 #include "proto/xmpp/core/xmpp_ns.h"
 #include "proto/xmpp/ext/adhoc.h"
 #include "replication/apply/refusal.h"
-#include "replication/raft/level.h"
 #include "replication/read/read_contact_group.h"
 #include "replication/read/read_cursor.h"
 
@@ -178,8 +177,6 @@ static void groups_change(struct xmpp_iq *iq, const struct adhoc *adhoc, struct 
         xmpp_iq_fail_with(iq, adhoc_error(iq->arena, &(struct adhoc){.fault = "bad-payload"}));
         return;
     }
-    if (!xmpp_iq_require_level(iq, LEVEL_CONTACT_GROUPS))
-        return;
     xmpp_iq_ticket(iq, &request);
     strbuf_add(&ticket, adhoc->node);
     strbuf_add_byte(&ticket, '\0');

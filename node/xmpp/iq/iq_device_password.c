@@ -30,7 +30,6 @@
 #include "proto/rpc/object/object_rules.h"
 #include "replication/apply/refusal.h"
 #include "replication/raft/command.h"
-#include "replication/raft/level.h"
 #include "replication/read/read_device_password.h"
 
 #define DEVICE_STALE "Sign in again to make a device password"
@@ -429,6 +428,6 @@ void iq_device_password_handle(struct xmpp_iq *iq, const struct xml_node *payloa
         device_list(iq, list, &settings);
     else if (xml_node_is(payload, "revoke", IQ_DEVICE_PASSWORD_NS))
         device_revoke(iq, read_device_password_named(list, xml_node_attr(payload, "id")));
-    else if (xmpp_iq_require_level(iq, LEVEL_DEVICE_PASSWORDS))
+    else
         device_create(iq, payload, &settings);
 }

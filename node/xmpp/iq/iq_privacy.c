@@ -12,8 +12,6 @@
 #include "node/xmpp/core/xmpp_iq.h"
 #include "node/xmpp/core/xmpp_session_state.h"
 #include "proto/xmpp/core/xmpp_ns.h"
-#include "replication/raft/level.h"
-#include "replication/read/read_node.h"
 #include "replication/read/read_privacy.h"
 #include "replication/read/read_roster.h"
 
@@ -82,45 +80,15 @@ static bool privacy_check(const struct xmpp_iq *iq, const Store__PrivacyList *li
     return is_valid;
 }
 
-/* Before LEVEL_PRIVACY_LISTS. Returns false if it has answered the request. */
-static bool privacy_as_blocks(const struct xmpp_iq *iq, const Store__PrivacyChange *change,
-                              struct session_block_change *ret_block)
-{
-    const Store__PrivacyList *list = change->list;
-    struct span *add = arena_zeroed(iq->arena, list->n_items * sizeof(*add));
-    size_t count = 0, allowed = 0;
-    Store__PrivacyLists *lists = NULL;
-
-    if (change->kind == STORE__PRIVACY_CHANGE__KIND__DEFAULT && !list->name[0] &&
-        (read_privacy(xmpp_iq_view(iq), iq->requester, iq->arena, &lists) < 0 ||
-         lists->n_lists > 0))
-        return xmpp_iq_require_level(iq, LEVEL_PRIVACY_LISTS);
-    if (change->kind != STORE__PRIVACY_CHANGE__KIND__PUT) {
-        xmpp_iq_result(iq, NULL);
-        return false;
-    }
-    for (; count < list->n_items && read_privacy_is_block(list->items[count]); count++)
-        add[count] = span_text(list->items[count]->value);
-    while (count + allowed < list->n_items && list->items[count + allowed]->is_allowed)
-        allowed++;
-    if (count + allowed < list->n_items)
-        return xmpp_iq_require_level(iq, LEVEL_PRIVACY_LISTS);
-    *ret_block =
-        (struct session_block_change){.add = add, .add_count = count, .remove_all = true};
-    return true;
-}
-
 static void privacy_set(struct xmpp_iq *iq, unsigned kind, Store__PrivacyList *list)
 {
     CLEANUP(strbuf_done) struct strbuf ticket = {0};
     Store__PrivacyChange change = STORE__PRIVACY_CHANGE__INIT;
-    struct session_block_change block = {.privacy = &change};
+    const struct session_block_change block = {.privacy = &change};
 
     change.kind = (Store__PrivacyChange__Kind)kind;
     change.list = list;
-    if (!privacy_check(iq, list) ||
-        (!read_node_has_level(xmpp_iq_view(iq), LEVEL_PRIVACY_LISTS) &&
-         !privacy_as_blocks(iq, &change, &block)))
+    if (!privacy_check(iq, list))
         return;
     xmpp_iq_ticket(iq, &ticket);
     session_block(iq->xmpp->session, iq->n, &block, strbuf_span(&ticket), xmpp_iq_done);

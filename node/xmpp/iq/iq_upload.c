@@ -28,7 +28,6 @@
 #include "proto/xmpp/ext/upload_stanza.h"
 #include "replication/apply/refusal.h"
 #include "replication/raft/command.h"
-#include "replication/raft/level.h"
 #include "replication/read/read.h"
 #include "replication/read/read_identity.h"
 #include "replication/read/routing.h"
@@ -155,8 +154,6 @@ static void upload_grant_remote(const struct xmpp_iq *iq, const struct session_u
 {
     Store__UploadGrant grant = STORE__UPLOAD_GRANT__INIT;
 
-    if (!xmpp_iq_require_level(iq, LEVEL_COMPONENT_ROOMS))
-        return;
     struct upload_remote *r = mem_zeroed(1, sizeof(*r));
     r->worker = iq->worker;
     strbuf_add(&r->put, put);

@@ -24,8 +24,6 @@
 #include "proto/xmpp/muc/muc_presence.h"
 #include "replication/apply/refusal.h"
 #include "replication/raft/command.h"
-#include "replication/raft/level.h"
-#include "replication/read/read_node.h"
 
 /* ---- Errors ------------------------------------------------------------------------------ */
 
@@ -162,13 +160,10 @@ static void muc_post(struct xmpp_iq *in, enum packet_kind kind, bool is_subject)
     struct message_class class;
 
     message_class_of(in->stanza, &class);
-    /* An older node would render the carbon as a message from the room. */
-    const bool is_copied =
-        class.is_carbon_sent && read_node_has_level(xmpp_iq_view(in), LEVEL_ROOM_CARBONS);
     muc_body(in, &body);
     muc_send(in,
              (struct packet){.kind = kind,
-                             .is_carbon_sent = is_copied,
+                             .is_carbon_sent = class.is_carbon_sent,
                              .has_no_content = class.has_no_content,
                              .class = is_subject ? PACKET_ARCHIVED : muc_class(in),
                              .is_subject = is_subject,

@@ -35,7 +35,6 @@
 #include "proto/xmpp/muc/muc_register.h"
 #include "replication/apply/refusal.h"
 #include "replication/raft/command.h"
-#include "replication/raft/level.h"
 #include "replication/read/read_peer_room.h"
 #include "replication/read/read_room.h"
 #include "replication/read/read_wall_room.h"
@@ -168,13 +167,6 @@ void muc_iq_change(struct xmpp_iq *iq, Store__RoomChange *change)
 {
     CLEANUP(strbuf_done) struct strbuf ticket = {0};
 
-    for (size_t i = 0; i < change->n_steps; i++) /* an older node ignores a domain's row */
-        if (change->steps[i]->affiliation && !strchr(change->steps[i]->address, '@') &&
-            !xmpp_iq_require_level(iq, LEVEL_ROOM_DOMAINS))
-            return;
-    if (change->config && change->config->limits_mentions &&
-        !xmpp_iq_require_level(iq, LEVEL_TEAMWORK))
-        return;
     change->room = muc_iq_text(iq->arena, address_bare(&iq->to));
     if (!iq->xmpp) {
         muc_iq_change_for_remote(iq, change);

@@ -4,7 +4,6 @@
 #include "base/util/decimal.h"
 #include "node/xmpp/muc/muc_iq.h"
 #include "replication/apply/chat/room_privilege.h"
-#include "replication/raft/level.h"
 #include "replication/read/read.h"
 #include "replication/read/read_archive.h"
 #include "replication/read/read_room.h"
@@ -61,7 +60,7 @@ static void muc_pins_change(struct xmpp_iq *iq, const Store__RoomRow *row,
         xmpp_iq_fail(iq, STANZA_ERROR_BAD_REQUEST);
     else if (pin && !muc_pins_has_message(iq, *index))
         xmpp_iq_fail(iq, STANZA_ERROR_ITEM_NOT_FOUND);
-    else if (xmpp_iq_require_level(iq, LEVEL_TEAMWORK))
+    else
         muc_iq_change(iq, &change);
 }
 

@@ -9,7 +9,6 @@
 #include "proto/xml/xml_writer.h"
 #include "proto/xmpp/core/xmpp_ns.h"
 #include "proto/xmpp/ext/avatar.h"
-#include "replication/raft/level.h"
 #include "replication/read/read_room.h"
 
 static void muc_vcard_get(struct xmpp_iq *iq)
@@ -73,7 +72,7 @@ void muc_vcard_handle(struct xmpp_iq *iq, const struct xml_node *payload)
         muc_vcard_get(iq);
     else if (muc_iq_requester(iq).affiliation != STORE__ROOM_AFFILIATION__AFFILIATION_OWNER)
         xmpp_iq_fail(iq, STANZA_ERROR_FORBIDDEN);
-    else if (xmpp_iq_require_level(iq, LEVEL_ROOM_VCARDS))
+    else
         muc_vcard_set(iq, payload);
 }
 

@@ -13,7 +13,6 @@
 #include "node/xmpp/pep/pep_batch.h"
 #include "replication/apply/refusal.h"
 #include "replication/apply/user/apply_item.h"
-#include "replication/raft/level.h"
 #include "replication/read/read_item.h"
 
 enum { PUBSUB_ID_SIZE = 16 }; /* characters of a generated id */
@@ -174,9 +173,6 @@ void pubsub_change_request(struct xmpp_iq *iq, const struct pubsub_stanza *reque
                                                       "an option is not supported"));
         return;
     }
-    if (request->options.omits_payloads &&
-        !xmpp_iq_require_level(iq, LEVEL_PEP_WITHOUT_PAYLOADS))
-        return;
     if (is_publish && request->item_count == 0) {
         pubsub_change_notify(iq, request, &steps, request->options.fields ? options : NULL);
         return;

@@ -16,7 +16,6 @@
 #include "replication/apply/refusal.h"
 #include "replication/apply/user/apply_pubsub.h"
 #include "replication/apply/user/pubsub_privilege.h"
-#include "replication/raft/level.h"
 #include "replication/read/read_item.h"
 
 static_assert((int)PUBSUB_ADMIN_MODEL_OPEN == (int)STORE__PUBSUB_PUBLISH_MODEL__PUBLISH_OPEN,
@@ -147,8 +146,6 @@ static void pubsub_service_request(struct xmpp_iq *iq, const struct xml_node *pa
     struct pubsub_stanza request = {0};
     struct pubsub_admin list = {0};
 
-    if (is_set && !xmpp_iq_require_level(iq, LEVEL_PUBSUB))
-        return;
     /* XEP-0060, 8.1.1: instant node. */
     if (create && span_is_none(xml_node_attr(create, "node")))
         xml_node_set(iq->arena, create, "node", pubsub_change_new_id(iq->arena));

@@ -27,9 +27,7 @@
 #include "proto/http/http_range.h"
 #include "replication/commit_send.h"
 #include "replication/raft/command.h"
-#include "replication/raft/level.h"
 #include "replication/read/read_compliance.h"
-#include "replication/read/read_node.h"
 #include "replication/read/read_upload.h"
 #include "replication/replica.h"
 
@@ -240,8 +238,7 @@ static void get_record(struct upload_get *g)
     download.file = &file;
     download.client_address = g->client;
     download.node_id = g->place->node_id;
-    if (read_node_has_level(replica_view(g->place->replica), LEVEL_FILE_CONTROLS))
-        download.user = UNCONST(g->access.user);
+    download.user = UNCONST(g->access.user);
     struct replica_status status;
     replica_status(g->place->replica, &status);
     if (status.is_ready)

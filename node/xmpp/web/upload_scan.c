@@ -15,8 +15,6 @@
 #include "node/xmpp/core/upload_config.h"
 #include "replication/commit_send.h"
 #include "replication/raft/command.h"
-#include "replication/raft/level.h"
-#include "replication/read/read_node.h"
 #include "replication/read/read_upload.h"
 #include "replication/replica.h"
 
@@ -63,9 +61,8 @@ static void scan_close_slot(const struct upload_scan *scan, char *id)
     change.action = STORE__UPLOAD_CHANGE__ACTION__REFUSE;
     change.ids = &id;
     change.n_ids = 1;
-    if (read_node_has_level(replica_view(scan->place->replica), LEVEL_FILE_CONTROLS))
-        commit_send(scan->place->replica, scan->loop,
-                    STORE_COMMAND(UPLOAD_CHANGE, upload_change, &change), NULL, NULL);
+    commit_send(scan->place->replica, scan->loop,
+                STORE_COMMAND(UPLOAD_CHANGE, upload_change, &change), NULL, NULL);
 }
 
 static void scan_audit(struct upload_scan *scan, const char *reason)

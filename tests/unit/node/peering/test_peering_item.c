@@ -46,37 +46,11 @@ static void a_late_subscription_gets_a_delay_element(void **state)
     assert_non_null(strstr((const char *)subscription.body.data, "2027-01-15T07:59:00"));
 }
 
-static void an_earlier_release_gets_no_new_room_field(void **state)
-{
-    const Peering__RoomUpdate empty = PEERING__ROOM_UPDATE__INIT;
-    Peering__RoomUpdate update = empty;
-    Peering__Item item = PEERING__ITEM__INIT;
-    (void)state;
-
-    item.body_case = PEERING__ITEM__BODY_ROOM_UPDATE;
-    item.room_update = &update;
-    update.sequence = update.sent_us = update.request = 1;
-    assert_true(peering_item_downgrade(&item));
-    assert_int_equal(peering__room_update__get_packed_size(&update), 0);
-
-    Store__RoomOccupantRow occupant = STORE__ROOM_OCCUPANT_ROW__INIT;
-    Store__RoomEvent event = STORE__ROOM_EVENT__INIT;
-    occupant.is_hidden = true;
-    occupant.n = occupant.epoch = 1;
-    event.occupant = &occupant;
-    update.event = &event;
-    assert_true(peering_item_downgrade(&item));
-    assert_int_equal(store__room_occupant_row__get_packed_size(&occupant), 0);
-    update.digest = 1;
-    assert_false(peering_item_downgrade(&item));
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_peers_clock_does_not_change_the_wait),
         cmocka_unit_test(a_late_subscription_gets_a_delay_element),
-        cmocka_unit_test(an_earlier_release_gets_no_new_room_field),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

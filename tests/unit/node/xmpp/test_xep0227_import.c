@@ -81,7 +81,7 @@ static void write_command(struct strbuf *out, const Store__Command *c)
                       c->items_change->person ? "," : "",
                       c->items_change->person ? c->items_change->person->name : "");
     else
-        strbuf_printf(out, "%s(%s) ", c->message_put->past_of[0] ? "past" : "message",
+        strbuf_printf(out, "%s(%s) ", c->message_put->imported ? "past" : "message",
                       c->message_put->to);
 }
 

@@ -4,7 +4,6 @@
 #include "base/util/cleanup.h"
 #include "cluster/services/directory/directory_index.h"
 #include "cluster/services/directory/directory_user.h"
-#include "replication/raft/level.h"
 #include "replication/read/read_node.h"
 #include "replication/state/statedb_disk.h"
 #include "tests/support/failing_reads.h"
@@ -33,7 +32,7 @@ static int source_read(const struct statedb_view *view, struct span address,
         ret_user->entry->middle_name = store_text(&store, "Alan Albert");
         ret_user->entry->home_number = store_text(&store, "(408) 555-0100");
     } else if (rc == 1 && span_is(address, STORE_CAROL) &&
-               read_node_has_level(view, LEVEL_OBJECTS)) { /* a read whose error is dropped */
+               read_node_has_level(view, COMMAND_LEVEL)) { /* a read whose error is dropped */
         ret_user->entry->last_name = store_text(&store, carol_name);
     }
     return rc;

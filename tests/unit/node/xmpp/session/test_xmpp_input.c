@@ -3,7 +3,6 @@
  * error and which a stream error. */
 #include "node/xmpp/session/xmpp_input.h"
 
-#include "replication/raft/level.h"
 #include "replication/read/read_privacy.h"
 #include "tests/support/xmppworld.h"
 
@@ -192,46 +191,6 @@ static void some_stanzas_cause_a_stream_error(void **state)
     }
 }
 
-/* Sends a privacy list request. condition: the expected stanza error, or NULL for a result. */
-static void set_privacy(const char *payload, const char *condition)
-{
-    char text[512];
-
-    (void)snprintf(text, sizeof(text),
-                   "<iq type='set' id='privacy'>"
-                   "<query xmlns='jabber:iq:privacy'>%s</query></iq>",
-                   payload);
-    xmppclient_forget(&alice);
-    xmppclient_send(&alice, text);
-    const size_t start = alice.read;
-    xmppclient_wants(&alice, "id='privacy'");
-    xmppclient_settle(&alice);
-    const char *received = alice.wire.data + start;
-    if (condition ? !strstr(received, condition) : strstr(received, "type='error'") != NULL)
-        fail_msg("%s: wanted %s in %s", payload, condition ? condition : "a result", received);
-}
-
-/* Until all nodes have LEVEL_PRIVACY_LISTS, the only list is the block list, and it cannot be
- * declined (XEP-0016, 2.5). */
-static void declining_the_default_list_during_an_upgrade(void **state)
-{
-    Store__NodeUp up = STORE__NODE_UP__INIT;
-    (void)state;
-
-    up.node_id = 2;
-    up.node_name = UNCONST("n2");
-    up.epoch = 1;
-    up.level = LEVEL_PRIVACY_LISTS - 1;
-    imworld_commit(&world, STORE_COMMAND(NODE_UP, node_up, &up));
-    assert_int_equal(world.outcome, STORE__RESULT__OUTCOME__DONE);
-
-    set_privacy("<default/>", NULL);
-    set_privacy("<list name='mine'><item type='jid' value='" BOB "' action='deny' order='1'/>"
-                "</list>",
-                NULL);
-    set_privacy("<default/>", "resource-constraint");
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -242,8 +201,6 @@ int main(void)
         cmocka_unit_test_setup_teardown(some_stanzas_are_ignored, input_setup, input_teardown),
         cmocka_unit_test_setup_teardown(some_stanzas_cause_a_stream_error, input_setup,
                                         input_teardown),
-        cmocka_unit_test_setup_teardown(declining_the_default_list_during_an_upgrade,
-                                        input_setup, input_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
