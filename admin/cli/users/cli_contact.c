@@ -10,8 +10,7 @@ static int contact_change(struct cli_command *command, const struct rpc_signatur
     Admin__LinkRosterResponse *answer =
         CLI_CALL_AS(Admin__LinkRosterResponse, command, method, request);
     if (answer && !cli_command_print(command, answer))
-        cli_output_line("%s %s %s %s", answer->user[0] ? answer->user : command->args[0],
-                        between, answer->contact[0] ? answer->contact : command->args[1], end);
+        cli_output_line("%s %s %s %s", answer->user, between, answer->contact, end);
     return command->exit_code;
 }
 

@@ -213,8 +213,7 @@ static int cli_user_remove(struct cli_command *command)
         cli_output_error(NULL, "warning: %s", answer->warning);
     if (!answer || cli_command_print(command, answer))
         return command->exit_code;
-    (void)printf("user %s removed, %llu sessions ended\n",
-                 answer->user[0] ? answer->user : command->args[0],
+    (void)printf("user %s removed, %llu sessions ended\n", answer->user,
                  (unsigned long long)answer->sessions_ended);
     if (answer->is_erased)
         (void)printf("the conversations are erased from the archives of colleagues too%s\n",
