@@ -232,7 +232,7 @@ def a_room_from_add_to_destroy():
                        (("add", "a b", "bob"), "invalid room")):
         ctl(REFUSED, "room", *verb, says=says)
     ctl(USAGE, "room", "remove", "tea", says="confirmation")
-    ctl(OK, "room", "remove", "tea", "--yes", says="destroyed")
+    ctl(OK, "room", "remove", "tea", "--yes", says="removed")
     ctl(REFUSED, "room", "show", "tea", says="no room")
 
 

@@ -412,8 +412,7 @@ static int cli_room_remove(struct cli_command *command)
     Admin__DestroyRoomResponse *answer = CLI_CALL(command, RoomService_Destroy, &request);
     if (!answer || cli_command_print(command, answer))
         return command->exit_code;
-    (void)printf("room %s %s\n", name,
-                 strcmp(command->verb->word, "destroy") == 0 ? "destroyed" : "removed");
+    (void)printf("room %s removed\n", name);
     cli_grace_print(answer->grace_days, "room", name);
     return command->exit_code;
 }

@@ -16,7 +16,7 @@ import yaml
 from admin.empty_site import CORP, EmptySite
 from cases import case, expect, wait_for
 from login import tokens
-from release.released import RELEASE_0_6_0, released_build
+from release.released import PREVIOUS, released_build
 from server import DOMAIN, PASSWORD, Cluster, Server
 from terminal import Terminal
 from users.slapd import MANAGER_DN, MANAGER_PASSWORD, PEOPLE
@@ -356,7 +356,7 @@ def a_file_with_former_names_applies():
 
 
 @case
-def renamed_settings_are_shared_with_release_0_6_0():
+def renamed_settings_are_shared_with_the_previous_release():
     def values(node):
         return [node.ctl("setting", "get", new, "--consistent").stdout.strip()
                 for _, new, _ in RENAMED]
@@ -364,7 +364,7 @@ def renamed_settings_are_shared_with_release_0_6_0():
     with contextlib.closing(Cluster(0)) as cluster:
         old, new = cluster.fresh(), cluster.fresh()
         build = new.build
-        old.build = new.build = released_build(RELEASE_0_6_0)
+        old.build = new.build = released_build(PREVIOUS)
         new.join(old.start())
         standard, changed = values(old), [value for _, _, value in RENAMED]
         for name, _, value in RENAMED:
