@@ -76,7 +76,8 @@ def site() -> Iterator[tuple[Any, Any]]:
     )
     roster = f"<query xmlns='jabber:iq:roster'>{items}</query>"
     users = "".join(
-        f"<user name='{name}'>{scram(PASSWORD.format(name))}{roster * (name in WATCHERS)}</user>"
+        f"<user name='{name}'>{scram(PASSWORD.format(name)) * (name not in CONTACTS)}"
+        f"{roster * (name in WATCHERS)}</user>"
         for name in (*WATCHERS, *CONTACTS, "dan")
     )
     with contextlib.ExitStack() as stack:
