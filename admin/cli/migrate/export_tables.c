@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "base/util/cleanup.h"
+#include "base/util/decimal.h"
 #include "proto/rpc/object/kinds_directory.h"
 #include "proto/rpc/object/kinds_ldap.h"
 #include "proto/rpc/object/kinds_telephony.h"
@@ -218,7 +219,29 @@ static const struct tables_column tables_directory_columns[] = {
     TABLES_HOST(3, "LDAP PORT NUMBER"),
 };
 
-/* Without its password the directory cannot be synced, so no schedule is started. */
+/* Without a repeating schedule in the export, the default of a new directory stays. */
+static bool tables_set_schedule(struct export_tables_row *row)
+{
+    static const char *const units[] = {"hour", "day", "week", "month"};
+    const char *interval = tables_cell(row, "INTERVAL VALUE 1");
+    const char *unit = tables_cell(row, "TYPE SCHEDULE UNIT 1");
+    uint32_t count = 0;
+
+    if (object_value_boolean(span_text(tables_cell(row, "REPEATABLE 1"))) != 1)
+        return true;
+    const bool has_interval = decimal_u32(span_text(interval), &count) >= 0 && count > 0;
+    for (size_t i = 0; has_interval && i < COUNT_OF(units); i++)
+        if (strcasecmp(unit, units[i]) == 0)
+            return tables_set(row, "sync_interval", interval) &&
+                   tables_set(row, "sync_unit", units[i]);
+    tables_warn(
+        row,
+        "its schedule \"%.10s %.10s\" is not understood, so it is synced every hour; to "
+        "change that: presencectl ldap update NAME --sync-interval N --sync-unit UNIT",
+        interval, unit);
+    return true;
+}
+
 static bool tables_finish_directory(struct export_tables_row *row)
 {
     const char *scope = tables_cell(row, "SYNCHRONIZE");
@@ -228,17 +251,10 @@ static bool tables_finish_directory(struct export_tables_row *row)
                 "the export's password is encrypted; complete the directory with presencectl "
                 "ldap update NAME --bind-dn \"%.1024s\" --bind-password-stdin",
                 tables_cell(row, "LDAP DN"));
-    if (object_value_boolean(span_text(tables_cell(row, "REPEATABLE 1"))) == 1)
-        tables_warn(row,
-                    "its schedule is not started; to start it: presencectl ldap update NAME "
-                    "--sync-interval %.10s --sync-unit %.10s",
-                    tables_cell(row, "INTERVAL VALUE 1"),
-                    tables_cell(row, "TYPE SCHEDULE UNIT 1"));
     if (tables_cell(row, "LDAP ATTRIBUTE 1")[0])
         tables_warn(row, "it uses the preset attributes; compare them with Unified CM's");
     const bool has_groups = strcasestr(scope, "group") || strcmp(scope, "1") == 0;
-    return tables_set(row, "sync_interval", "0") &&
-           tables_set(row, "sync_groups", has_groups ? "true" : "");
+    return tables_set_schedule(row) && tables_set(row, "sync_groups", has_groups ? "true" : "");
 }
 
 static const struct tables_column tables_authentication_columns[] = {

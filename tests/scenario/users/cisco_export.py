@@ -153,6 +153,7 @@ def an_export_and_its_contacts_migrate_in_waves():
     expect(template["imEnabled"] and not template["homeCluster"], template)
     expect(directory["servers"] == ["ldaps://a.test:3269", "ldaps://b.test:636"], directory)
     expect((directory["searchBase"], directory["filter"]) == ("DC=a,DC=test", "People"), directory)
+    expect((directory["syncInterval"], directory["syncUnit"]) == (1, "hour"), directory)
     expect(shown("ldapsystem")["serverType"] == "active-directory")
     expect(shown("ldapauth")["servers"] == ["ldap://a.test:389"])
     expect(contacts(node(), "ann")["late"][0] == "none", contacts(node(), "ann"))
@@ -167,6 +168,26 @@ def an_export_and_its_contacts_migrate_in_waves():
     expect(counted(result, "imported") == {"contacts": 1} and not result["refused"], result)
     expect(contacts(node(), "ann")["late"][0] == "both")
     says(run("bulk", "sip-credentials", folder / "enduser.csv"), REFUSED, "are encrypted")
+
+
+@case
+def a_directory_keeps_its_schedule_or_gets_the_default():
+    schedules = {
+        "daily": ("t,7,DAY", (7, "day")),
+        "once": ("f,7,DAY", (1, "hour")),
+        "odd": ("t,7,FORTNIGHT", (1, "hour")),
+    }
+    table = "NAME,LDAP SYNCHRONIZATION BASE,HOST NAME 1,SSL ENABLED 1,"
+    table += "REPEATABLE 1,INTERVAL VALUE 1,TYPE SCHEDULE UNIT 1\n"
+    for name, (cells, _) in schedules.items():
+        table += f"{name},DC={name},a.test,t,{cells}\n"
+    result = migrate(file(table, "schedules/ldapdir.csv"))
+    expect(sum("7 FORTNIGHT" in note["reason"] for note in result["notes"]) == 1, result)
+    for name, (_, wanted) in schedules.items():
+        directory = shown("ldap", name)
+        expect((directory["syncInterval"], directory["syncUnit"]) == wanted, directory)
+        expect(directory["firstSyncTime"], directory)
+        node().ctl("ldap", "remove", name, "--yes")
 
 
 @case
