@@ -16,10 +16,14 @@
 #include "cluster/services/object/audit_row.h"
 #include "cluster/transfer/file_sweep.h"
 #include "node/held_uploads.h"
+#include "replication/apply/chat/apply_file.h"
+#include "replication/commit_send.h"
+#include "replication/raft/command.h"
 #include "replication/read/read_compliance.h"
 #include "replication/read/read_cursor.h"
 #include "replication/read/read_defaults.h"
 #include "replication/read/read_expiry.h"
+#include "replication/read/read_peer.h"
 #include "replication/read/read_upload.h"
 #include "replication/replica.h"
 
@@ -35,11 +39,13 @@ struct upload_expiry {
     struct wheel_timer timer;
     struct held_uploads held;
     uint64_t before_us, drafts_before_us, count;
-    uint64_t first_ms;   /* when the first round is due */
-    uint64_t ended_ms;   /* of the last round; 0: none yet */
-    uint64_t erasure;    /* read_upload_erasure() when it began */
-    uint64_t skipped_us; /* upload_expiry_skipped_us() then */
-    uint64_t read_mark;  /* failed_read_mark() of the working thread when it began */
+    uint64_t first_ms;            /* when the first round is due */
+    uint64_t ended_ms;            /* of the last round; 0: none yet */
+    uint64_t erasure;             /* read_upload_erasure() when it began */
+    uint64_t skipped_us;          /* upload_expiry_skipped_us() then */
+    uint64_t read_mark;           /* failed_read_mark() of the working thread when it began */
+    struct arena arena;           /* of a round */
+    Store__UploadChange outdated; /* the files that peers must delete too */
     bool is_working;
     bool is_for_unarchived;    /* before_us applies only to the files of no archived message */
     void (*closed)(void *arg); /* set while closing */
@@ -76,6 +82,28 @@ static bool upload_expiry_is_erased(struct span id, void *arg)
     return read_upload_state(replica_view(f->config.replica), id) == READ_UPLOAD_ERASED;
 }
 
+/* A peer cannot tell when its copy expires, but learns of each file that is marked as erased.
+ * That erasure starts the next round, which lists any further ones. */
+static void upload_expiry_list_outdated(struct upload_expiry *f)
+{
+    const struct statedb_view *view = replica_view(f->config.replica);
+    Store__UploadChange *change = &f->outdated;
+
+    store__upload_change__init(change);
+    if (f->before_us == 0 || read_defaults_are_present(view) != 1 ||
+        read_peer_all(view, &f->arena).count == 0)
+        return;
+    change->action = STORE__UPLOAD_CHANGE__ACTION__FINISH;
+    change->ids = arena_zeroed(&f->arena, APPLY_FILE_FINISH_MAX * sizeof(char *));
+    READ_EACH (read_upload_rows, it, view, false, NULL) {
+        if (read_upload_is_own(it.row) && !it.row->removal && it.row->stamp_us < f->before_us &&
+            (!f->is_for_unarchived || read_upload_is_unarchived(it.row)))
+            change->ids[change->n_ids++] = arena_text(&f->arena, it.id);
+        if (change->n_ids == APPLY_FILE_FINISH_MAX)
+            break;
+    }
+}
+
 static void upload_expiry_work(uv_work_t *work)
 {
     struct upload_expiry *f = CONTAINER_OF(work, struct upload_expiry, work);
@@ -89,6 +117,7 @@ static void upload_expiry_work(uv_work_t *work)
         .is_kept = upload_expiry_is_kept,
         .arg = f};
     f->count = file_sweep_run(f->config.data_dir, &expiry);
+    upload_expiry_list_outdated(f);
 }
 
 static void upload_expiry_worked(uv_work_t *work, int status)
@@ -104,6 +133,10 @@ static void upload_expiry_worked(uv_work_t *work, int status)
         audit_row_send(f->config.replica, f->config.loop, f->config.node,
                        "Retention/EraseFiles", request.data);
     }
+    if (f->outdated.n_ids > 0)
+        commit_send(f->config.replica, f->config.loop,
+                    STORE_COMMAND(UPLOAD_CHANGE, upload_change, &f->outdated), NULL, NULL);
+    arena_done(&f->arena);
     if (f->closed)
         upload_expiry_finish(f);
     else

@@ -2,7 +2,8 @@
 /* Upload expiry job: deletes files that have expired (read_expiry.h), erased ones
  * (read_upload.h), and the remains of interrupted uploads. It spares the files of the
  * compliance record and of archives on hold. Each node cleans its own file store
- * (cluster/transfer/file_store.h).
+ * (cluster/transfer/file_store.h). In a cluster with peers, the job also marks expired files as
+ * erased, so that the peers delete their copies.
  *
  * Threads: the loop it is opened on; disk access runs on a file thread. */
 #pragma once

@@ -3,9 +3,11 @@
 
 #include "base/util/cleanup.h"
 #include "replication/apply/apply.h"
+#include "replication/apply/apply_time.h"
 #include "replication/apply/user/apply_address.h"
 #include "replication/raft/level.h"
 #include "replication/read/read_compliance.h"
+#include "replication/read/read_expiry.h"
 #include "replication/read/read_peer.h"
 #include "replication/read/read_upload.h"
 
@@ -105,12 +107,30 @@ static void file_restore(struct apply *a, const char *id)
     file_put(a, id, row);
 }
 
+/* Whether the file has expired by its age, and has had its grace period. */
+static bool file_is_outdated(struct apply *a, const Store__UploadRow *row)
+{
+    uint32_t keep_days = 0, archive_days = 0;
+
+    if (!read_upload_is_own(row) || !apply_has_level(a, LEVEL_SAFE_DEFAULTS))
+        return false;
+    (void)apply_checked(a, read_grace_days(a->view, "upload.keep_days", &keep_days));
+    (void)apply_checked(a, read_grace_days(a->view, "archive.days", &archive_days));
+    const uint64_t expired_us = read_expiry_before_us(
+        apply_time_earliest_us(a), read_upload_days(a->view, row, keep_days, archive_days));
+    return row->stamp_us <
+           read_expiry_erasable_us(
+               a->view, keep_days ? READ_EXPIRY_FILES : READ_EXPIRY_ARCHIVES, expired_us);
+}
+
 static void file_finish(struct apply *a, const Store__UploadChange *c)
 {
     const struct read_grace grace = file_grace(a);
 
     for (size_t i = 0; i < c->n_ids; i++) {
         Store__UploadRow *row = file_row(a, c->ids[i]);
+        if (row && !row->removal && file_is_outdated(a, row))
+            file_mark(a, row, STORE__UPLOAD_REMOVAL__CAUSE__DELETED);
         if (!row || !row->removal || row->removal->erased_index ||
             !read_upload_is_due(row->removal, grace))
             continue;

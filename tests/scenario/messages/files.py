@@ -15,6 +15,7 @@ import cases
 import occupant
 from cases import case, expect, wait_for
 from console.console_page import act
+from faults.node_time import pass_time
 from messages import uploads
 from peering.peers import RelayedServer, peer, wait_drained
 from people import bare, condition
@@ -240,6 +241,29 @@ def a_peer_serves_no_copy_of_a_removed_file():
     east().ctl("file", "remove", url, "--erase", "--yes")
     expect(status(url, west()) == 404)
     wait_deleted(url, east(), west())
+
+
+@case
+def a_peer_deletes_its_copy_of_an_expired_file():
+    with (
+        contextlib.closing(RelayedServer(name="home", passes_time=True)) as home,
+        contextlib.closing(RelayedServer(name="away", pki=home.pki, passes_time=True)) as away,
+    ):
+        alice, bob = user(home.start()), user(home)
+        unsent, archived = (uploads.upload(home, alice, DATA) for _ in range(2))
+        alice.leave()
+        bob.leave()
+        pass_time([home, away.start()], 25 * 3600)
+        peer(home, away)
+        uploads.expect_downloads(away, {unsent: DATA, archived: DATA})
+        sender, recipient = signed_in(home, alice.name), signed_in(home, bob.name)
+        sender.message(recipient.jid, archived)
+        recipient.wait_message(archived)
+        home.ctl("setting", "set", "archive.days", 1, "--yes")
+        expect(status(unsent, home) == 404 and uploads.stored(away, unsent).exists())
+        home.ctl("deleted", "erase", "--all", "--yes")
+        wait_deleted(unsent, home, away)
+        expect(all(uploads.stored(node, archived).exists() for node in (home, away)))
 
 
 @case

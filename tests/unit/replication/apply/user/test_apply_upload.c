@@ -99,10 +99,45 @@ static void the_rows_of_expired_files_are_deleted(void **state)
     store_close(&s);
 }
 
+#define UNSENT_FILE "0123456789abcdef0123456789abcdef"
+
+static enum read_upload_state finish_file(struct store *s)
+{
+    Store__UploadChange c = STORE__UPLOAD_CHANGE__INIT;
+    char *id = store_text(s, UNSENT_FILE);
+    c.action = STORE__UPLOAD_CHANGE__ACTION__FINISH;
+    c.ids = &id;
+    c.n_ids = 1;
+    assert_int_equal(store_apply(s, STORE_COMMAND(UPLOAD_CHANGE, upload_change, &c)).outcome,
+                     DONE);
+    return read_upload_state(store_view(s), SPAN(UNSENT_FILE));
+}
+
+static void only_an_expired_file_is_erased_and_only_from_level_6_on(void **state)
+{
+    struct store s;
+    (void)state;
+    store_populate(&s);
+    store_set(&s, "deletion.grace_days", "0");
+    store_set(&s, "upload.keep_days", "3");
+    (void)store_announce(&s, 1, 5);
+    grant_file(&s, STORE_ALICE, UNSENT_FILE, 3);
+    s.stamp_us += 5 * 86400ULL * STORE_SECOND_US;
+    assert_int_equal(finish_file(&s), READ_UPLOAD_VALID);
+    (void)store_announce(&s, 2, 6);
+    store_set(&s, "upload.keep_days", "6");
+    assert_int_equal(finish_file(&s), READ_UPLOAD_VALID);
+    store_set(&s, "upload.keep_days", "3");
+    assert_int_equal(finish_file(&s), READ_UPLOAD_ERASED);
+    store_close(&s);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(the_quota_resets_each_day),
-                                       cmocka_unit_test(files_end_with_their_account),
-                                       cmocka_unit_test(the_rows_of_expired_files_are_deleted)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_quota_resets_each_day),
+        cmocka_unit_test(files_end_with_their_account),
+        cmocka_unit_test(the_rows_of_expired_files_are_deleted),
+        cmocka_unit_test(only_an_expired_file_is_erased_and_only_from_level_6_on)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
