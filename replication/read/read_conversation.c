@@ -242,6 +242,28 @@ int read_conversation_rooms(const struct statedb_view *view, struct span user,
     return rc < 0 ? rc : statedb_scan_close(scan);
 }
 
+int read_conversation_is_sender(const struct statedb_view *view, struct span user,
+                                uint64_t index)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+    READ_OWNED Store__MessageRow *stored = NULL;
+    struct read_address_periods own;
+
+    int rc = read_address_own(view, user, &arena, &own);
+    if (rc < 0 || own.count == 1 || index > own.list[own.count - 1].after)
+        return rc < 0 ? rc : 1;
+    keyspace_number(&key, KEYSPACE_GROUP, index);
+    rc = READ_ROW(view, KEYSPACE_MESSAGES, &key, store__message_row, &stored);
+    if (rc != 1)
+        return rc;
+    const struct span from = span_first(span_text(stored->from), strcspn(stored->from, "/"));
+    for (size_t i = 0; i < own.count; i++)
+        if (index > own.list[i].after && index <= own.list[i].until)
+            return span_equal(own.list[i].address, from);
+    return !span_equal(from, user);
+}
+
 bool read_conversation_is_of_room(struct span address)
 {
     return span_has_prefix(routing_domain(address), SPAN(READ_ROOM_SERVICE));

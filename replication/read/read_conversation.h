@@ -66,6 +66,11 @@ void read_conversation_horizon_key(struct strbuf *key, uint32_t group);
 /* Whether the bare or full JID is in the domain of a room service. */
 bool read_conversation_is_of_room(struct span address);
 
+/* For a room's message whose sender reads as the user: 0 if it is from an erased holder of the
+ * address to which the user was renamed; otherwise 1, or an error. */
+int read_conversation_is_sender(const struct statedb_view *view, struct span user,
+                                uint64_t index);
+
 /* The number in the archive ID that an attribute of an item's payload has, or 0. attribute: as
  * in " id='". with: the item's ID. tag: read_archive_id_tag() of the user. */
 uint64_t read_conversation_number(struct span payload, const char *attribute, struct span with,

@@ -141,6 +141,17 @@ static bool newest_is_waiting(struct conversation_scan *s, uint64_t index)
     return conversation_scan_check(s, read_inbox_has(s->view, s->user, index)) == 1;
 }
 
+static bool newest_is_own(const struct read_archive_row *row, const struct newest_count *c)
+{
+    struct conversation_scan *s = c->scan;
+
+    if (!span_equal(im_bare(span_text(row->message->from)), s->user))
+        return false;
+    return !c->entry->is_room ||
+           conversation_scan_check(
+               s, read_conversation_is_sender(s->view, s->user, row->index)) != 0;
+}
+
 static bool newest_count_row(const struct read_archive_row *row, struct newest_count *c)
 {
     CLEANUP(arena_done) struct arena arena = {0};
@@ -154,7 +165,7 @@ static bool newest_count_row(const struct read_archive_row *row, struct newest_c
         return true;
     if (newest_number(row) <= position || (!position && row->stamp_us <= e->since_us))
         return false;
-    if (span_equal(im_bare(span_text(m->from)), s->user))
+    if (newest_is_own(row, c))
         return !stored_payload_is_written(span_of(m->body.data, m->body.len));
     if (((m->is_past && !e->is_remote) || (!position && row->index <= s->horizon)) &&
         !newest_is_waiting(s, row->index))

@@ -104,6 +104,74 @@ static void conversation_move_item(struct apply *a, struct span user, struct spa
     apply_put_new(a, KEYSPACE_ITEMS, &row->base);
 }
 
+static const Store__AddressRow *conversation_address(struct apply *a, struct span address)
+{
+    Store__AddressRow *row = NULL;
+
+    (void)apply_checked(a, read_address(a->view, address, a->arena, &row));
+    return row;
+}
+
+/* Whether there is a later item about the contact, under any of the contact's addresses. */
+static bool conversation_is_superseded(struct apply *a, struct span user, struct span node,
+                                       uint64_t number, struct span with)
+{
+    struct read_address_periods periods;
+
+    (void)apply_checked(a, read_address_known_as(a->view, with, a->arena, &periods));
+    periods.list[periods.count - 1].after = conversation_address(a, with)->since;
+    for (size_t i = 0; i < periods.count; i++) {
+        keyspace_item_id(&a->key, a->group, user, node, periods.list[i].address);
+        const uint64_t other = apply_get_number(a, KEYSPACE_ITEMS);
+        const uint64_t index = other >> APPLY_ITEM_NUMBER_SHIFT;
+        if (other > number && index > periods.list[i].after && index <= periods.list[i].until)
+            return true;
+    }
+    return false;
+}
+
+/* The number of the item with that ID, if it is about an earlier holder of the address; or 0.
+ * *with becomes that person's address. */
+static uint64_t conversation_find_former(struct apply *a, struct span user, struct span node,
+                                         struct span *with)
+{
+    keyspace_item_id(&a->key, a->group, user, node, *with);
+    const uint64_t former = apply_get_number(a, KEYSPACE_ITEMS);
+    if (!former)
+        return 0;
+    const int rc = read_address_now(a->view, former >> APPLY_ITEM_NUMBER_SHIFT, a->arena, with);
+    return apply_checked(a, rc) == 1 ? former : 0;
+}
+
+/* Each displaced item of a step needs a number of its own. */
+enum { CONVERSATION_CHAIN_MAX = (1 << APPLY_ITEM_NUMBER_SHIFT) / APPLY_ITEM_STEPS_MAX - 1 };
+
+/* Frees an ID for a new item. The latest item about an earlier holder of that address follows
+ * its person, and may in turn displace another one. What is at the chain's end is out of date,
+ * or is about the person whom the new item is about. */
+static void conversation_free_id(struct apply *a, struct span user, struct span node,
+                                 struct span id, uint64_t number)
+{
+    struct span ids[CONVERSATION_CHAIN_MAX + 1] = {id};
+    uint64_t formers[CONVERSATION_CHAIN_MAX];
+    size_t count = 0;
+
+    for (; count < CONVERSATION_CHAIN_MAX; count++) {
+        struct span with = ids[count];
+        formers[count] = conversation_find_former(a, user, node, &with);
+        if (!formers[count] || span_equal(with, id) ||
+            conversation_is_superseded(a, user, node, formers[count], with))
+            break;
+        ids[count + 1] = with;
+    }
+    if (count > 0)
+        conversation_drop_item(a, user, node,
+                               (struct read_address_period){ids[count], 0, a->index});
+    for (size_t i = count; i > 0; i--)
+        conversation_move_item(a, user, node, formers[i - 1], ids[i],
+                               number + i * APPLY_ITEM_STEPS_MAX);
+}
+
 /* Whether the position is beyond the stored ones, also under the contact's former addresses. */
 static bool conversation_advances(struct apply *a, struct span user,
                                   const Store__ItemStep *step)
@@ -132,11 +200,12 @@ bool apply_conversation_prepare(struct apply *a, struct span user, const Store__
         return true;
     if (is_position && !conversation_advances(a, user, step))
         return false;
-    /* A stored item about an earlier holder of the address follows that person. */
-    keyspace_item_id(&a->key, a->group, user, node, with);
-    const uint64_t former = apply_get_number(a, KEYSPACE_ITEMS);
-    if (former && apply_checked(a, read_address_now(a->view, former >> APPLY_ITEM_NUMBER_SHIFT,
-                                                    a->arena, &with)) == 1)
+    if (apply_has_level(a, LEVEL_PEP_RENAMES)) {
+        conversation_free_id(a, user, node, with, number);
+        return true;
+    }
+    const uint64_t former = conversation_find_former(a, user, node, &with);
+    if (former)
         conversation_move_item(a, user, node, former, with, number + APPLY_ITEM_STEPS_MAX);
     return true;
 }
@@ -146,14 +215,6 @@ static void conversation_retract(struct apply *a, struct span user,
 {
     conversation_drop_item(a, user, SPAN(READ_CONVERSATION_POSITIONS), with);
     conversation_drop_item(a, user, SPAN(READ_CONVERSATION_OPTIONS), with);
-}
-
-static const Store__AddressRow *conversation_address(struct apply *a, struct span address)
-{
-    Store__AddressRow *row = NULL;
-
-    (void)apply_checked(a, read_address(a->view, address, a->arena, &row));
-    return row;
 }
 
 /* The items have followed the user through renames. */

@@ -17,7 +17,7 @@ enum {
     PEOPLE = 4,
     ROOM = PEOPLE, /* as the other side of a conversation */
     STEPS = 250,
-    SEEDS = 4,
+    SEEDS = 10,
     PAGE = 2,
 };
 
@@ -133,8 +133,8 @@ static struct expected expected_of(int user, int with)
             r->index <= p->position[with] ||
             (!p->position[with] && (r->stamp_us <= since_us || r->index <= model.horizon));
         e.unread += !is_read && is_message && !r->is_retracted;
-        e.mentions +=
-            !is_read && r->kind == MENTION && !r->is_retracted && with == ROOM && !user;
+        e.mentions += !is_read && r->kind == MENTION && !r->is_retracted && with == ROOM &&
+                      !user && shown_for(r, user) == r->index; /* corrections name nobody */
     }
     e.is_hidden = p->hidden[with] && e.last <= p->hidden[with];
     e.is_listed = with == ROOM ? p->is_member || p->is_of_team : e.last && !p->blocks[with];
@@ -459,12 +459,9 @@ static void trim(int who)
             forget_state(i / PEOPLE, i % PEOPLE);
 }
 
-/* Two successors at once can lose a position (docs/reference/limits.md). */
-static void rename_user(int who)
+static void rename_user(int who, bool succeeds)
 {
-    for (int i = 0; i < PEOPLE; i++)
-        model.vacated = model.people[i].is_successor && i != who ? NULL : model.vacated;
-    const char *to = model.vacated && who != 0 && pick(2)
+    const char *to = model.vacated && who != 0 && succeeds
                          ? model.vacated
                          : text("renamed%u@demo.example", model.names);
 
@@ -476,6 +473,13 @@ static void rename_user(int who)
     enter(who);
     for (struct row *r = model.rows; who == 0 && r < model.rows + model.count; r++)
         r->kind = r->kind == MENTION ? MESSAGE : r->kind; /* it names the former address */
+}
+
+/* Two or three users pass their addresses round. */
+static void rotate_addresses(int count)
+{
+    for (int i = 0; i <= count; i++)
+        rename_user(1 + i % count, i > 0);
 }
 
 static void erase_user(int who)
@@ -539,8 +543,10 @@ static void step(void)
         toggle_block(user, other);
     else if (what < 96)
         trim(with);
+    else if (what < 97)
+        rotate_addresses(2 + (int)pick(2));
     else if (what < 99)
-        rename_user(user);
+        rename_user(user, pick(2));
     else if (user != 0)
         erase_user(user);
 }
@@ -581,6 +587,7 @@ static void the_list_agrees_with_the_model(void **state)
 
     for (unsigned seed = 1; seed <= (count ? strtoul(count, NULL, 10) : SEEDS); seed++)
         run(seed);
+    run(39); /* displaces options that later ones under another address have replaced */
 }
 
 int main(void)
