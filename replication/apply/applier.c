@@ -47,6 +47,7 @@
 #include "replication/apply/user/apply_contact_group.h"
 #include "replication/apply/user/apply_device_password.h"
 #include "replication/apply/user/apply_item.h"
+#include "replication/apply/user/apply_manager.h"
 #include "replication/apply/user/apply_member_rows.h"
 #include "replication/apply/user/apply_names.h"
 #include "replication/apply/user/apply_policy.h"
@@ -391,6 +392,7 @@ static void applier_dispatch_node(struct apply *a, const Store__Command *c)
 {
     const bool had_level = apply_has_level(a, LEVEL_COMPLIANCE);
     const bool had_lists = apply_has_level(a, LEVEL_CONVERSATIONS);
+    const bool had_managers = apply_manager_has_index(a);
 
     apply_node_command(a, c);
     if (c->body_case == STORE__COMMAND__BODY_NODE_UP)
@@ -399,6 +401,7 @@ static void applier_dispatch_node(struct apply *a, const Store__Command *c)
         apply_holds_count(a);
     if (!had_lists && apply_has_level(a, LEVEL_CONVERSATIONS))
         apply_conversation_begin(a);
+    apply_manager_begin(a, had_managers);
     apply_defaults_switch(a);
 }
 

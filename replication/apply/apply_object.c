@@ -9,6 +9,7 @@
 #include "replication/apply/peer/apply_move_row.h"
 #include "replication/apply/peer/apply_outbox.h"
 #include "replication/apply/user/apply_address.h"
+#include "replication/apply/user/apply_manager.h"
 #include "replication/apply/user/apply_rename.h"
 #include "replication/apply/user/apply_roster.h"
 #include "replication/apply/user/apply_users.h"
@@ -88,6 +89,8 @@ static void object_link(struct apply *a, uint32_t kind, struct span key,
         read_object_key_add(&a->key, kind, key);
         object_link_row(a, is_added, SPAN(""));
     }
+    if (kind == READ_OBJECT_USER)
+        apply_manager_link(a, key, row, is_added);
     if (row->expires_us) {
         read_object_key_begin(&a->key, a->group, KEYSPACE_OBJECT_EXPIRY);
         strbuf_add_u64be(&a->key, row->expires_us);
@@ -329,6 +332,23 @@ static void object_purge(struct apply *a, size_t max)
     }
 }
 
+/* The user ID that an operation may replace, or nothing. */
+static struct span object_former_id(struct apply *a, const Store__ObjectOp *op)
+{
+    return op->kind == READ_OBJECT_USER && op->mode != STORE__OBJECT_OP__MODE__CREATE
+               ? apply_manager_id(a, span_text(op->former_key[0] ? op->former_key : op->key))
+               : SPAN("");
+}
+
+/* This comes after all operations, which may replace the entries of the reports too. */
+static void object_update_managers(struct apply *a, const Store__ObjectChange *c,
+                                   const struct span *former_ids)
+{
+    for (size_t i = 0; i < c->n_ops; i++)
+        if (a->result->rows[i] == STORE__RESULT__OUTCOME__DONE && former_ids[i].size > 0)
+            apply_manager_renamed(a, former_ids[i], span_text(c->ops[i]->row->name));
+}
+
 void apply_object_change(struct apply *a, const Store__ObjectChange *c)
 {
     Store__Result *result = a->result;
@@ -342,12 +362,14 @@ void apply_object_change(struct apply *a, const Store__ObjectChange *c)
     result->rows = arena_zeroed(a->arena, (c->n_ops + 1) * sizeof(result->rows[0]));
     result->refusals = arena_zeroed(a->arena, (c->n_ops + 1) * sizeof(void *));
     result->n_rows = c->n_ops;
+    struct span *former_ids = arena_zeroed(a->arena, (c->n_ops + 1) * sizeof(*former_ids));
     for (size_t i = 0; i < c->n_ops; i++) {
         Store__ObjectRefusal refusal = STORE__OBJECT_REFUSAL__INIT;
         if (outcome != STORE__RESULT__OUTCOME__DONE || (c->ops[i]->is_dependent && !is_done)) {
             result->rows[i] = STORE__RESULT__OUTCOME__REFUSED;
             continue;
         }
+        former_ids[i] = object_former_id(a, c->ops[i]);
         result->rows[i] = object_apply_op(a, c->ops[i], &refusal);
         if (!c->ops[i]->is_dependent)
             is_done = result->rows[i] == STORE__RESULT__OUTCOME__DONE;
@@ -359,6 +381,7 @@ void apply_object_change(struct apply *a, const Store__ObjectChange *c)
         result->refusals[result->n_refusals] = arena_zeroed(a->arena, sizeof(refusal));
         *result->refusals[result->n_refusals++] = refusal;
     }
+    object_update_managers(a, c, former_ids);
     object_purge(a, c->n_ops + OBJECT_PURGE_MIN);
     apply_outcome(a, outcome);
 }
@@ -440,6 +463,13 @@ void apply_object_renew_user(struct apply *a, struct span user)
         return;
     row->version = a->index;
     object_link(a, READ_OBJECT_USER, user, row, true);
+}
+
+void apply_object_replace_user(struct apply *a, struct span user,
+                               const Store__ObjectRow *former, const Store__ObjectRow *entry)
+{
+    object_link(a, READ_OBJECT_USER, user, former, false);
+    object_link(a, READ_OBJECT_USER, user, entry, true);
 }
 
 void apply_object_user_removed(struct apply *a, struct span user)

@@ -26,6 +26,10 @@ void apply_object_renew_user(struct apply *a, struct span user);
 /* The version of that entry; or else UserRow.switched_index, or APPLY_OBJECT_NO_ENTRY. */
 uint64_t apply_object_user_version(struct apply *a, struct span user);
 
+/* Replaces a stored directory entry, without any check. */
+void apply_object_replace_user(struct apply *a, struct span user,
+                               const Store__ObjectRow *former, const Store__ObjectRow *entry);
+
 /* Call when an account is created. Outside the default domain, it prevents the deletion of its
  * domain. */
 void apply_object_user_created(struct apply *a, struct span user);

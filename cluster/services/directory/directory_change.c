@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/services/directory/directory_change.h"
 
-#include "base/util/cleanup.h"
-#include "base/util/err.h"
 #include "base/util/utf8.h"
 #include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/directory/directory_address.h"
@@ -92,99 +90,11 @@ static Store__ObjectAccount *change_account(const struct object_edit *edit, stru
     return account;
 }
 
-/* ---- Managers --------------------------------------------------------------------------- */
-
-/* The users whose manager gets another user ID. */
-struct change_reports {
-    Admin__EndUser *former[OBJECT_BATCH_OPS_FULL];
-    size_t count;
-};
-
-static bool change_is_managed_by(const Admin__EndUser *user, const char *folded_id)
-{
-    CLEANUP(arena_done) struct arena arena = {0};
-    const char *manager =
-        user->manager[0] ? directory_user_fold_id(span_text(user->manager), &arena) : NULL;
-
-    return manager && strcmp(manager, folded_id) == 0;
-}
-
-static bool change_fail_read(struct object_edit *edit, int rc)
-{
-    return object_value_fail(&edit->error, rpc_status_of_err(rc), NULL,
-                             "the store cannot be read: %s", err_name(rc));
-}
-
-/* This reads all users, so it serves single changes and no job. An LDAP sync sets the managers
- * of its users itself. */
-static bool change_find_reports(struct object_edit *edit, struct change_reports *reports)
-{
-    Admin__EndUser *user = edit->object;
-    const Admin__EndUser *former = edit->former;
-    const bool is_single = edit->node || (edit->is_sync && user->scim_source[0]);
-    int rc = 0;
-
-    if (!is_single || !former || strcmp(former->name, user->name) == 0)
-        return true;
-    const char *id = directory_user_fold_id(span_text(former->name), edit->arena);
-    if (!id)
-        return true;
-    if (change_is_managed_by(user, id))
-        user->manager = user->name;
-    DIRECTORY_USER_EACH (other, edit->view, SPAN_NONE, &rc) {
-        if (other->ldap_directory[0] || strcmp(other->address, former->address) == 0 ||
-            !change_is_managed_by(other, id))
-            continue;
-        if (reports->count == COUNT_OF(reports->former))
-            break;
-        const int found =
-            directory_user_by_address(edit->view, span_text(other->address), edit->arena,
-                                      &reports->former[reports->count]);
-        if (found < 0)
-            return change_fail_read(edit, found);
-        reports->count += (size_t)found;
-    }
-    return rc == 0 || change_fail_read(edit, rc);
-}
-
-static void change_stage_reports(struct object_edit *edit, const struct change_reports *reports)
-{
-    const Admin__EndUser *manager = edit->object;
-    bool is_complete = reports->count < COUNT_OF(reports->former);
-
-    for (size_t i = 0; i < reports->count; i++) {
-        Admin__EndUser *user = object_value_clone(reports->former[i], edit->arena);
-        struct object_edit own = {.view = edit->view,
-                                  .arena = edit->arena,
-                                  .batch = edit->batch,
-                                  .kind = edit->kind,
-                                  .former = reports->former[i],
-                                  .object = user,
-                                  .role = edit->role,
-                                  .is_sync =
-                                      true}; /* needs no role, and may change SCIM users */
-        user->manager = manager->name;
-        if (object_batch_is_full(edit->batch) || !object_edit_stage(&own)) {
-            is_complete = false;
-            continue;
-        }
-        own.op->is_required = false;
-        own.op->is_dependent = true;
-    }
-    if (!is_complete && !edit->warning)
-        edit->warning = "some users still have the former user ID as their manager; change "
-                        "them with presencectl bulk update";
-}
-
-/* ---- The change ------------------------------------------------------------------------- */
-
 bool directory_change_stage(struct object_edit *edit)
 {
     Admin__EndUser *user = edit->object;
     struct object_batch *batch = edit->batch;
-    struct change_reports reports;
 
-    reports.count = 0;
     if (!user)
         return object_value_fail(&edit->error, RPC_STATUS_INVALID_ARGUMENT,
                                  "presencectl user remove", "users are not removed in batches");
@@ -199,7 +109,7 @@ bool directory_change_stage(struct object_edit *edit)
         !change_has_good_password(edit, user))
         return false;
     directory_grant_prepare(edit);
-    if (!phone_credential_stage(edit) || !change_find_reports(edit, &reports))
+    if (!phone_credential_stage(edit))
         return false;
     user->ldap_missing = user->ldap_missing && user->disabled;
     user->ldap_expired = user->ldap_expired && user->ldap_missing;
@@ -215,6 +125,5 @@ bool directory_change_stage(struct object_edit *edit)
     directory_name_claim(edit);
     directory_grant_stage(edit);
     directory_address_finish(edit);
-    change_stage_reports(edit, &reports);
     return true;
 }

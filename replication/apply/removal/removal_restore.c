@@ -13,6 +13,7 @@
 #include "replication/apply/removal/removal_parts.h"
 #include "replication/apply/removal/removal_table.h"
 #include "replication/apply/user/apply_address.h"
+#include "replication/apply/user/apply_manager.h"
 #include "replication/apply/user/apply_policy.h"
 #include "replication/apply/user/apply_purge.h"
 #include "replication/apply/user/apply_team.h"
@@ -94,6 +95,7 @@ static bool restore_user(struct apply *a, const Store__RemovalRow *row, char *na
     set.n_users = 1;
     apply_counters_put(a, user, row->counters);
     apply_users_restore(a, user, row->user);
+    apply_manager_restored(a, user);
     apply_policy_set(a, &set);
     apply_grace_separate(a, user);
     if (row->is_held)

@@ -22,6 +22,7 @@
 #include "replication/apply/user/apply_block.h"
 #include "replication/apply/user/apply_contact_group.h"
 #include "replication/apply/user/apply_item.h"
+#include "replication/apply/user/apply_manager.h"
 #include "replication/apply/user/apply_names.h"
 #include "replication/apply/user/apply_policy.h"
 #include "replication/apply/user/apply_pubsub.h"
@@ -438,8 +439,12 @@ static void directory_erase(struct apply *a, char *name, const Store__UserRow *f
 {
     const bool is_everywhere = removal != NULL;
     const struct span user = span_text(name);
+    const bool is_restorable =
+        is_everywhere && removal->keeps_history && apply_grace(a).period_us > 0;
 
-    if (is_everywhere && removal->keeps_history && apply_grace(a).period_us > 0)
+    if (is_everywhere)
+        apply_manager_removed(a, user, is_restorable);
+    if (is_restorable)
         directory_save(a, user);
     else if (is_everywhere) /* otherwise when the grace period ends */
         apply_users_unlist(a, user);

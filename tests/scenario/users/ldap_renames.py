@@ -32,6 +32,7 @@ def a_new_directory_follows_and_the_name_is_reused():
     unit = Unit("follow", ["wmaiden", "friend"])
     ended(unit.sync(), created=2)
     node().ctl("user", "link", "wmaiden", "friend")
+    node().ctl("user", "add", "wreport", "--manager", "wmaiden")
     before = ids("wmaiden")
     rename(unit, "wmaiden", "wmarried")
     slapd().add(unit.person("wmaiden", sn="Successor"))
@@ -40,6 +41,7 @@ def a_new_directory_follows_and_the_name_is_reused():
     ended(unit.sync(), created=1, updated=1, unchanged=1)
     expect(ids("wmarried") == before != ids("wmaiden") and address("wmarried") == bare("wmarried"))
     expect(list(contacts(node(), "friend")) == ["wmarried"] and not contacts(node(), "wmaiden"))
+    expect(user(node(), "wreport")["manager"] == "wmarried", "the manager is the successor")
     ended(unit.sync(), unchanged=3)
     says(run("user", "rename", "wmarried", "wother"), REFUSED, "follows the LDAP directory")
 

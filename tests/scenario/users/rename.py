@@ -137,6 +137,42 @@ def reports_keep_their_renamed_manager():
     expect(managers(one, two) == [head, head], managers(one, two))
 
 
+def managed_by(manager, *users):
+    for user in users:
+        entry = document(node(), "user", "show", "--entry", user)
+        expect(entry.get("manager", "") == manager, manager, entry)
+
+
+@case
+def reports_follow_a_job_that_renames_their_manager():
+    boss, one, two = hire("boss", "one", "two")
+    for user in (one, two):
+        node().ctl("user", "update", user, "--manager", boss)
+    table = "Contact ID,New Contact ID\n" + "".join(f"{name},{name}x\n" for name in (boss, one))
+    job = ended(document(node(), "bulk", "rename", "-", stdin=table), updated=2)
+    managed_by(boss + "x", one + "x", two)
+    ended(document(node(), "job", "undo", job["name"], "--yes"), updated=2)
+    managed_by(boss, one, two)
+
+
+@case
+def a_namesake_does_not_succeed_a_removed_manager():
+    boss, one = hire("boss", "one")
+    node().ctl("user", "update", one, "--manager", boss)
+    node().ctl("user", "remove", boss, "--yes")
+    managed_by("", one)
+    node().ctl("deleted", "restore", "user", boss)
+    managed_by(boss, one)
+    for user in (boss, one):
+        node().ctl("user", "remove", user, "--yes")
+    for user in (boss, one):
+        node().ctl("deleted", "restore", "user", user)
+    managed_by(boss, one)
+    node().ctl("user", "remove", boss, "--erase", "--yes")
+    node().add_users(boss)
+    managed_by("", one)
+
+
 @case
 def a_refused_rename_changes_nothing():
     one, other = hire("one", "other")

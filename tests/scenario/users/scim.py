@@ -95,7 +95,9 @@ def a_users_life_at_entra_id():
         firstName="Erin", lastName="Li", department="Legal")
     expect(scim.find("Users", f'id eq "{made["id"]}" and manager eq "{boss}"') == [made["id"]])
 
+    node().ctl("user", "add", "intern", "--manager", "erin")
     scim.patch(path, ("Replace", "userName", f"erin.li@{DOMAIN}"))
+    has(entry("intern"), manager=entry("erin.li")["name"])
     has(entry("erin.li"), address=f"erin.li@{DOMAIN}", uuid=made["id"])
     for text, is_active in (("False", False), ("True", True)):
         has(scim.patch(path, ("Replace", "active", text)), active=is_active)

@@ -200,10 +200,53 @@ static void an_entry_without_its_level_is_malformed(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
+/* An EndUser with a department, a manager of three letters, and a telephone number. */
+#define MANAGED_BY(id) "\x92\x01\x01x\x9a\x01\x03" id "\xa2\x01\x01y"
+#define UNMANAGED      "\x92\x01\x01x\xa2\x01\x01y"
+
+static void put_user(const char *address, const char *id, const char *data)
+{
+    Store__ObjectOp *op = op_of(MODE(PUT), READ_OBJECT_USER, address);
+    op->row->name = store_text(&store, id);
+    op->row->data = store_bytes(data);
+    assert_int_equal(change(op).outcome, OUTCOME(DONE));
+}
+
+static void expect_data(const char *address, const char *data)
+{
+    READ_OWNED Store__ObjectRow *row = NULL;
+    assert_int_equal(
+        read_object(store_view(&store), READ_OBJECT_USER, span_text(address), &row), 1);
+    assert_true(span_is(span_of(row->data.data, row->data.len), data));
+}
+
+static void managers_are_followed_from_level_6_on(void **state)
+{
+    (void)state;
+    store_close(&store);
+    store_open(&store);
+    (void)store_init(&store);
+    (void)store_announce(&store, 1, 5);
+    put_user(STORE_ALICE, "ali", "");
+    put_user(STORE_BOB, "bob", MANAGED_BY("Ali"));
+    put_user("sam@demo.example", "sam", MANAGED_BY("ali") "\xf2\x01\x04ldap");
+    put_user(STORE_ALICE, "liz", "");
+    expect_data(STORE_BOB, MANAGED_BY("Ali"));
+    put_user(STORE_ALICE, "ali", "");
+
+    (void)store_announce(&store, 2, 6);
+    put_user(STORE_ALICE, "liz", "");
+    expect_data(STORE_BOB, MANAGED_BY("liz"));
+    expect_data("sam@demo.example", MANAGED_BY("ali") "\xf2\x01\x04ldap");
+    (void)store_remove(&store, STORE_ALICE);
+    expect_data(STORE_BOB, UNMANAGED);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(modes_and_versions),
+        TEST(managers_are_followed_from_level_6_on),
         TEST(a_referenced_object_cannot_be_removed),
         TEST(a_unique_value_has_one_owner),
         TEST(only_a_required_operation_stops_the_rest),

@@ -1,0 +1,286 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "replication/apply/user/apply_manager.h"
+
+#include "base/util/cleanup.h"
+#include "base/util/cursor.h"
+#include "replication/apply/apply.h"
+#include "replication/apply/apply_event.h"
+#include "replication/apply/apply_object.h"
+#include "replication/apply/peer/apply_homes.h"
+#include "replication/apply/user/apply_address.h"
+#include "replication/raft/level.h"
+#include "replication/read/read_object.h"
+
+/* Fields of EndUser, which are also the numbers of their indexes. */
+enum { MANAGER_USER_ID = 1, MANAGER_FIELD = 19, MANAGER_LDAP_DIRECTORY = 30 };
+
+/* Indexes of a removed manager, which a report's entry has until its next change. */
+enum { MANAGER_REMOVED_ACCOUNT = READ_OBJECT_USER_NAME + 1, MANAGER_REMOVED_ADDRESS };
+
+/* ---- The packed entry ------------------------------------------------------------------- */
+
+/* The bytes are edited in place, because every release must store the same ones. */
+struct manager_field {
+    struct span before, text, after;
+};
+
+/* An absent field has an empty text, at the place where it belongs. */
+static struct manager_field manager_field_find(const Store__ObjectRow *entry, uint32_t number)
+{
+    const struct span data =
+        entry->data.len ? span_of(entry->data.data, entry->data.len) : SPAN("");
+    struct cursor c = cursor_of(data.ptr, data.size);
+    size_t at = 0;
+
+    for (; at < data.size; at = data.size - cursor_left(&c)) {
+        const uint64_t tag = cursor_varint(&c), type = tag & 7;
+        const uint64_t value = type == PROTOBUF_C_WIRE_TYPE_64BIT   ? cursor_u64be(&c)
+                               : type == PROTOBUF_C_WIRE_TYPE_32BIT ? cursor_u32be(&c)
+                                                                    : cursor_varint(&c);
+        const size_t size = type == PROTOBUF_C_WIRE_TYPE_LENGTH_PREFIXED ? value : 0;
+        const uint8_t *text = cursor_take(&c, size);
+        if (c.is_short || tag >> 3 > number)
+            break;
+        if (tag >> 3 == number)
+            return (struct manager_field){span_first(data, at), span_of(text, size),
+                                          span_from(data, data.size - cursor_left(&c))};
+    }
+    return (struct manager_field){span_first(data, at), SPAN(""), span_from(data, at)};
+}
+
+static void manager_field_set(struct apply *a, Store__ObjectRow *entry, struct span id)
+{
+    CLEANUP(strbuf_done) struct strbuf data = {0};
+    const struct manager_field field = manager_field_find(entry, MANAGER_FIELD);
+
+    strbuf_add(&data, field.before);
+    if (id.size > 0) {
+        strbuf_add_varint(&data, MANAGER_FIELD << 3 | PROTOBUF_C_WIRE_TYPE_LENGTH_PREFIXED);
+        strbuf_add_varint(&data, id.size);
+        strbuf_add(&data, id);
+    }
+    strbuf_add(&data, field.after);
+    entry->data =
+        (ProtobufCBinaryData){data.size, (uint8_t *)apply_text(a, strbuf_span(&data))};
+}
+
+/* ---- The index -------------------------------------------------------------------------- */
+
+/* Only ASCII, so that the result does not depend on a node's Unicode tables. */
+static struct span manager_fold(struct apply *a, struct span id)
+{
+    char *folded = apply_text(a, id);
+
+    for (char *c = folded; *c; c++)
+        if (*c >= 'A' && *c <= 'Z')
+            *c += 'a' - 'A';
+    return span_text(folded);
+}
+
+/* Empty if the entry is not indexed. */
+static struct span manager_of(const Store__ObjectRow *entry)
+{
+    return manager_field_find(entry, MANAGER_LDAP_DIRECTORY).text.size > 0
+               ? SPAN("")
+               : manager_field_find(entry, MANAGER_FIELD).text;
+}
+
+static void manager_index_key(struct apply *a, uint32_t index, struct span value)
+{
+    read_object_key_begin(&a->key, a->group, KEYSPACE_OBJECT_INDEX);
+    strbuf_add_u32be(&a->key, READ_OBJECT_USER);
+    read_object_key_add(&a->key, index, value);
+}
+
+static void manager_report_key(struct apply *a, struct span user, struct span manager)
+{
+    manager_index_key(a, MANAGER_FIELD, manager_fold(a, manager));
+    strbuf_add(&a->key, user);
+    strbuf_add_byte(&a->key, '\0');
+}
+
+bool apply_manager_has_index(struct apply *a)
+{
+    return apply_has_level(a, LEVEL_PEP_RENAMES);
+}
+
+void apply_manager_link(struct apply *a, struct span user, const Store__ObjectRow *entry,
+                        bool is_added)
+{
+    const struct span manager = manager_of(entry);
+
+    if (manager.size == 0 || !apply_manager_has_index(a))
+        return;
+    manager_report_key(a, user, manager);
+    if (is_added)
+        apply_put_bytes(a, KEYSPACE_MENTIONS, SPAN(""));
+    else
+        apply_delete(a, KEYSPACE_MENTIONS);
+}
+
+void apply_manager_begin(struct apply *a, bool had_index)
+{
+    struct manager_report {
+        struct manager_report *next;
+        struct span user, manager;
+    } *reports = NULL;
+    int rc = 0;
+
+    if (had_index || !apply_manager_has_index(a))
+        return;
+    READ_EACH (read_object_list, it, a->view, READ_OBJECT_USER, SPAN(""), SPAN(""), &rc) {
+        const struct span manager = manager_of(it.row);
+        if (manager.size == 0)
+            continue;
+        struct manager_report *report = arena_zeroed(a->arena, sizeof(*report));
+        *report = (struct manager_report){reports, arena_copy(a->arena, it.key),
+                                          arena_copy(a->arena, manager)};
+        reports = report;
+    }
+    (void)apply_checked(a, rc);
+    for (; reports; reports = reports->next) {
+        manager_report_key(a, reports->user, reports->manager);
+        apply_put_bytes(a, KEYSPACE_MENTIONS, SPAN(""));
+    }
+}
+
+/* ---- Changes ---------------------------------------------------------------------------- */
+
+static const Store__ObjectRow *manager_entry(struct apply *a, struct span user)
+{
+    read_object_key_begin(&a->key, a->group, KEYSPACE_OBJECT_ROW);
+    read_object_key_add(&a->key, READ_OBJECT_USER, user);
+    return APPLY_GET(a, KEYSPACE_MENTIONS, store__object_row);
+}
+
+struct span apply_manager_id(struct apply *a, struct span user)
+{
+    CLEANUP(strbuf_done) struct strbuf owner = {0};
+    const struct span local = span_first(user, span_index(user, '@'));
+
+    if (!apply_manager_has_index(a))
+        return SPAN("");
+    const Store__ObjectRow *entry = manager_entry(a, user);
+    if (entry)
+        return span_text(entry->name);
+    if (!apply_has_user(a, user))
+        return SPAN("");
+    const int is_taken = apply_checked(
+        a, read_object_unique(a->view, READ_OBJECT_USER, MANAGER_USER_ID, local, &owner));
+    return !is_taken && span_equal(routing_domain(user), apply_default_domain(a)) ? local
+                                                                                  : user;
+}
+
+static void manager_add_key(struct apply *a, Store__ObjectRow *entry, uint32_t index,
+                            struct span value)
+{
+    Store__ObjectKey *key = arena_zeroed(a->arena, sizeof(*key));
+
+    store__object_key__init(key);
+    key->index = index;
+    key->value = apply_text(a, value);
+    entry->keys[entry->n_keys++] = key;
+}
+
+/* Replaces the entry's keys of a removed manager, whose address may be empty. */
+static void manager_note_removed(struct apply *a, Store__ObjectRow *entry, struct span manager)
+{
+    const Store__ObjectRow former = *entry;
+
+    entry->keys = arena_zeroed(a->arena, (former.n_keys + 2) * sizeof(void *));
+    entry->n_keys = 0;
+    for (size_t i = 0; i < former.n_keys; i++)
+        if (former.keys[i]->index != MANAGER_REMOVED_ACCOUNT &&
+            former.keys[i]->index != MANAGER_REMOVED_ADDRESS)
+            entry->keys[entry->n_keys++] = former.keys[i];
+    if (manager.size == 0)
+        return;
+    manager_add_key(a, entry, MANAGER_REMOVED_ACCOUNT,
+                    span_text(apply_address_account(a, manager)));
+    manager_add_key(a, entry, MANAGER_REMOVED_ADDRESS, manager);
+}
+
+struct manager_change {
+    uint32_t index; /* the reports are those with `value` in it */
+    struct span value;
+    struct span id;         /* of their manager from now on */
+    struct span restorable; /* the address of a removed manager who may return */
+    bool is_new_version;
+};
+
+static void manager_change_reports(struct apply *a, struct manager_change change)
+{
+    manager_index_key(a, change.index, change.value);
+    const size_t offset = a->key.size;
+    const struct apply_list found = apply_list_prefix(a, KEYSPACE_MENTIONS, SIZE_MAX);
+
+    for (size_t i = 0; i < found.count; i++) {
+        const struct span key = found.rows[i].key;
+        const struct span user = span_from(span_first(key, key.size - 1), offset);
+        const Store__ObjectRow *former = manager_entry(a, user);
+        if (!former)
+            continue; /* read error: the batch is abandoned */
+        Store__ObjectRow entry = *former;
+        manager_field_set(a, &entry, change.id);
+        manager_note_removed(a, &entry, change.restorable);
+        if (change.is_new_version)
+            entry.version = a->index;
+        apply_object_replace_user(a, user, former, &entry);
+        apply_event(a, "user.changed", user, SPAN_NONE);
+        apply_homes_user_changed(a, user);
+    }
+}
+
+void apply_manager_renamed(struct apply *a, struct span from_id, struct span to_id)
+{
+    if (from_id.size == 0 || span_equal(from_id, to_id))
+        return;
+    manager_change_reports(a, (struct manager_change){.index = MANAGER_FIELD,
+                                                      .value = manager_fold(a, from_id),
+                                                      .id = to_id,
+                                                      .is_new_version = true});
+}
+
+void apply_manager_removed(struct apply *a, struct span user, bool is_restorable)
+{
+    const struct span id = apply_manager_id(a, user);
+
+    if (id.size == 0 || apply_peer_of(a, user)) /* a peer's user stays there */
+        return;
+    manager_change_reports(
+        a, (struct manager_change){.index = MANAGER_FIELD,
+                                   .value = manager_fold(a, id),
+                                   .id = SPAN(""),
+                                   .restorable = is_restorable ? user : SPAN_NONE});
+}
+
+static void manager_return(struct apply *a, struct span manager)
+{
+    const struct span account = span_text(apply_address_account(a, manager));
+
+    manager_change_reports(a, (struct manager_change){.index = MANAGER_REMOVED_ACCOUNT,
+                                                      .value = account,
+                                                      .id = apply_manager_id(a, manager)});
+}
+
+/* NULL if there is none. */
+static char *manager_key_of(const Store__ObjectRow *entry, uint32_t index)
+{
+    for (size_t i = 0; entry && i < entry->n_keys; i++)
+        if (entry->keys[i]->index == index)
+            return entry->keys[i]->value;
+    return NULL;
+}
+
+void apply_manager_restored(struct apply *a, struct span user)
+{
+    if (!apply_manager_has_index(a))
+        return;
+    manager_return(a, user);
+    const Store__ObjectRow *entry = manager_entry(a, user);
+    const char *account = manager_key_of(entry, MANAGER_REMOVED_ACCOUNT);
+    char *manager = manager_key_of(entry, MANAGER_REMOVED_ADDRESS);
+    if (account && manager && apply_address_follow(a, account, &manager) &&
+        apply_has_user(a, span_text(manager)))
+        manager_return(a, span_text(manager));
+}
