@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Spreads verified addresses without a commit, and so without a quorum. A node tells each
  * linked node where it reaches the members that are missing from that node's report. The
- * receiver verifies the address itself (member_search.h). Older releases ignore the message.
+ * receiver verifies the address itself (member_search.h).
  *
  * Threads: the cluster thread. */
 #pragma once

@@ -17,12 +17,9 @@ struct cluster_snapshot {
     uint64_t remaining_s;
 };
 
-/* Starts the report's trouble meanwhile. Release 0.2 reports only this text. */
-#define CLUSTER_STATUS_RECEIVING "receiving a snapshot"
-
 /* Of a node's state database. The numbers are those of NodeReport.integrity in link.proto. */
 enum cluster_integrity {
-    CLUSTER_INTEGRITY_UNKNOWN, /* release 0.3 and older */
+    CLUSTER_INTEGRITY_UNKNOWN, /* not reported yet */
     CLUSTER_INTEGRITY_INTACT,
     CLUSTER_INTEGRITY_DAMAGED,
     CLUSTER_INTEGRITY_REPAIRING,

@@ -121,8 +121,6 @@ int health_report_unpack(struct span message, struct cluster_report *ret_report,
     (void)snprintf(ret_report->removed, sizeof(ret_report->removed), "%s", wire->removed);
     ret_report->integrity =
         (enum cluster_integrity)MIN(wire->integrity, CLUSTER_INTEGRITY_REPAIRING);
-    ret_report->snapshot.is_active =
-        span_has_prefix(span_text(wire->trouble), SPAN(CLUSTER_STATUS_RECEIVING));
     if (wire->snapshot)
         ret_report->snapshot =
             (struct cluster_snapshot){.is_active = true,

@@ -25,14 +25,13 @@ bool state_repair_has_state(const Store__NodeRow *row, const struct cluster_repo
     return report->is_serving; /* a witness never serves */
 }
 
-/* Prefers a node that verifies what it sends, then the one that is furthest ahead. */
+/* Prefers the node that is furthest ahead. */
 uint64_t state_repair_source(const struct state_repair_node *others, size_t count)
 {
     const struct state_repair_node *best = NULL;
     for (const struct state_repair_node *n = others; n < others + count; n++)
         if (n->has_state && !repair_is_damaged(n) &&
-            (!best || n->integrity > best->integrity ||
-             (n->integrity == best->integrity && n->applied_index > best->applied_index)))
+            (!best || n->applied_index > best->applied_index))
             best = n;
     return best ? best->id : 0;
 }

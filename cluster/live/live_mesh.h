@@ -5,7 +5,7 @@
  *   no route -> handshake -> open        a lost or changed route starts over
  *
  * A run (one lifetime of a stream) starts with an empty frame, the handshake. An answer shows
- * that the other node accepts messages (an older version would not answer), and the upper
+ * that the other node accepts messages, and the upper
  * layers are notified. Every frame acknowledges what was received from its target; a node with
  * nothing to send answers with an empty frame. A periodic beat repeats handshakes and asks open
  * streams whether they are complete.

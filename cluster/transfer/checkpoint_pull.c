@@ -438,7 +438,7 @@ void checkpoint_pull_report(const struct checkpoint_pull *p, struct cluster_repo
                                                      .size = p->size,
                                                      .received = p->size - missing,
                                                      .remaining_s = remaining_s};
-        strbuf_add_text(&text, CLUSTER_STATUS_RECEIVING ": ");
+        strbuf_add_text(&text, "receiving a snapshot: ");
         if (p->size == 0 || p->tries >= CHECKPOINT_PULL_TRIES)
             strbuf_add_text(&text, "waiting for the source node");
         else

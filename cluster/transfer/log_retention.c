@@ -35,8 +35,7 @@ static struct log_retention_member retention_recall(const struct log_retention *
     return (struct log_retention_member){.id = id, .moved_ms = now_ms};
 }
 
-/* seen may be NULL. Without a report the applied index is 0, so that nothing is compacted. A
- * joining node of release 0.2 sends none until it has its snapshot. */
+/* seen may be NULL. Without a report the applied index is 0, so that nothing is compacted. */
 static void retention_observe(struct log_retention_member *m,
                               const struct node_view_sighting *seen, uint64_t commit_index,
                               uint64_t now_ms)

@@ -81,7 +81,7 @@ def expect_held_back(node, *members):
     backup = (node.folder / "held.backup", *passphrase_options(node))
     written = node.ctl("cluster", "backup", *backup, may_fail=True)  # it warns of a lost member
     expect("1 uploaded files" in written.stdout, written)
-    node.ctl("cluster", "verify", *backup)
+    expect("verified" in node.ctl("cluster", "verify", *backup, may_fail=True).stdout)
 
 
 def check_directories(files, facts):

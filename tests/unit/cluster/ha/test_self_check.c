@@ -33,7 +33,7 @@ static void clients_go_only_to_a_node_that_can_serve(void **state)
     } rows[] = {
         {"healthy", {.report = {.is_ready = true, .is_serving = true}}, true},
         {"without a quorum", {.report = {.is_serving = true, .trouble = "no leader"}}, true},
-        {"release 0.3", {.report = {.is_ready = true}}, true},
+        {"below the floor", {.report = {.is_ready = true}}, false},
         {"starting", {.report = {.trouble = "starting up"}}, false},
         {"stopping", {.report = {.is_serving = true, .is_leaving = true}}, false},
         {"impaired",

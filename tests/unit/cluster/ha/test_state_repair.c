@@ -17,10 +17,7 @@ static const struct row {
     uint64_t former, silent_ms, source;
 } rows[] = {
     {"the node that is furthest ahead", {NODE(1, INTACT, 7), NODE(2, INTACT, 8)}, .source = 2},
-    {"a node that verifies comes first",
-     {NODE(1, INTACT, 7), NODE(2, UNKNOWN, 8)},
-     .source = 1},
-    {"an old release will do", {NODE(1, DAMAGED, 9), NODE(2, UNKNOWN, 8)}, .source = 2},
+    {"a damaged node is no source", {NODE(1, DAMAGED, 9), NODE(2, INTACT, 8)}, .source = 2},
     {"a witness has no state", {{.id = 1, .integrity = CLUSTER_INTEGRITY_INTACT}}, .source = 0},
     {"all copies are damaged", {NODE(1, DAMAGED, 7), NODE(2, DAMAGED, 8)}, .source = 0},
     {"waits for another repair", {NODE(1, INTACT, 7), NODE(9, REPAIRING, 8)}, .source = 0},
