@@ -19,8 +19,9 @@ static bool history_read_entry(const struct replicator *r, uint64_t index,
     if (consensus_entry(r->consensus, index, ret_entry))
         return true;
     if (index < MAX(r->first_index, 1) || index > consensus_durable(r->consensus) ||
-        replicator_install_is_under_way(r) ||
-        raftdb_read(r->raftdb, index, buffer, &record) < 0)
+        replicator_install_is_under_way(r))
+        return false;
+    if (raftdb_read(r->raftdb, index, buffer, &record) < 0)
         return false;
     *ret_entry = (struct consensus_entry){record.term, (enum consensus_entry_type)record.type,
                                           record.payload};
@@ -62,7 +63,8 @@ void replicator_history_update(struct replicator *r, const struct consensus_upda
         h->digest_index = 0;
     if (consensus_commit(r->consensus) > r->positions.committed) {
         r->positions.committed = consensus_commit(r->consensus);
-        r->positions.is_changed |= r->positions.count > 0 && !replicator_pair_is_only_voter(r);
+        if (r->positions.count > 0 && !replicator_pair_is_only_voter(r))
+            r->positions.is_changed = true;
     }
 }
 
@@ -73,7 +75,8 @@ uint32_t replicator_history_digest(const struct replicator *r, uint64_t index)
     struct consensus_entry e;
     if (!history_read_entry(r, index, &buffer, &e))
         return 0;
-    return crc32c_add(0, span_of(e.payload.ptr, MIN(e.payload.size, COMMAND_HEADER_SIZE))) | 1;
+    const struct span header = span_of(e.payload.ptr, MIN(e.payload.size, COMMAND_HEADER_SIZE));
+    return crc32c_add(0, header) | 1; /* 0 means unknown */
 }
 
 static enum history_role history_role(const struct replicator *r)
@@ -93,11 +96,12 @@ static enum history_role history_role(const struct replicator *r)
 /* An empty list of generations proves nothing, because a failed read leaves that too. */
 static uint64_t history_early_index(const struct replicator *r)
 {
-    uint32_t level = 0;
     if (r->history.generations.count > 0 || replicator_install_is_under_way(r) ||
-        replicator_repair_is_needed(r) || read_node_level(statedb_view(r->statedb), &level) < 0)
+        replicator_repair_is_needed(r))
         return 0;
-    return level < LEVEL_GENERATIONS ? statedb_get_applied(r->statedb)->index : 0;
+    return read_node_lacks_level(statedb_view(r->statedb), LEVEL_GENERATIONS)
+               ? statedb_get_applied(r->statedb)->index
+               : 0;
 }
 
 struct history_report replicator_history_own(const struct replicator *r)
@@ -126,10 +130,15 @@ static enum history_verdict history_verdict_now(const struct replicator *r,
                                                 const struct history_member *m)
 {
     const uint64_t last = consensus_last(r->consensus);
-    const bool lags = (m->report.commit_generation && m->report.commit_index > last) ||
-                      generations_compare(&r->history.generations, last, m->report.commit_index,
-                                          m->report.commit_generation) == GENERATIONS_OTHER;
-    return m->verdict == HISTORY_AGREES && lags ? HISTORY_LAGS : m->verdict;
+    const struct history_report *theirs = &m->report;
+
+    if (m->verdict != HISTORY_AGREES)
+        return m->verdict;
+    const bool is_too_short = history_has_identity(theirs) && theirs->commit_index > last;
+    const bool has_other_entry =
+        generations_compare(&r->history.generations, last, theirs->commit_index,
+                            theirs->commit_generation) == GENERATIONS_OTHER;
+    return is_too_short || has_other_entry ? HISTORY_LAGS : HISTORY_AGREES;
 }
 
 struct history_report replicator_history_report(struct replicator *r,
@@ -137,8 +146,9 @@ struct history_report replicator_history_report(struct replicator *r,
 {
     struct replicator_history *h = &r->history;
     struct history_report own = replicator_history_own(r);
-    if (own.role == HISTORY_ONLY_VOTER ||
-        (own.role != HISTORY_NO_PAIR && own.last_generation)) {
+    const bool states_digest = own.role == HISTORY_ONLY_VOTER ||
+                               (own.role != HISTORY_NO_PAIR && own.last_generation != 0);
+    if (states_digest) {
         if (h->digest_index != own.last_index)
             h->digest = replicator_history_digest(r, own.last_index);
         h->digest_index = own.last_index;
@@ -156,10 +166,11 @@ static bool history_is_outrun(const struct replicator *r, const struct positions
 {
     const struct history_report *theirs = &p->history;
     const uint64_t term = consensus_term(r->consensus);
-    return consensus_role(r->consensus) == CONSENSUS_LEADER && theirs->last_generation &&
-           theirs->role != HISTORY_STANDBY && p->now.term == term &&
-           theirs->last_term == term &&
-           theirs->commit_index >= consensus_own_index(r->consensus) &&
+    if (consensus_role(r->consensus) != CONSENSUS_LEADER || theirs->last_generation == 0 ||
+        theirs->role == HISTORY_STANDBY)
+        return false;
+    const bool follows_this_term = p->now.term == term && theirs->last_term == term;
+    return follows_this_term && theirs->commit_index >= consensus_own_index(r->consensus) &&
            theirs->commit_index > consensus_commit(r->consensus);
 }
 
@@ -170,14 +181,37 @@ static enum history_verdict history_decide(struct replicator *r,
     const struct history_report *theirs = &p->history;
     const bool has_only_voter =
         own->role == HISTORY_ONLY_VOTER || theirs->role == HISTORY_ONLY_VOTER;
-    const enum history_verdict verdict = history_compare(
-        &r->history.generations, own, theirs,
-        has_only_voter && theirs->last_digest ? replicator_history_digest(r, theirs->last_index)
-                                              : 0,
-        positions_is_behind(&r->positions, p, consensus_term(r->consensus), own->last_index));
-    return verdict == HISTORY_AGREES && !has_only_voter && history_is_outrun(r, p)
-               ? HISTORY_SET_BACK
-               : verdict;
+    const uint32_t digest = has_only_voter && theirs->last_digest != 0
+                                ? replicator_history_digest(r, theirs->last_index)
+                                : 0;
+    const bool is_marked =
+        positions_is_behind(&r->positions, p, consensus_term(r->consensus), own->last_index);
+    const enum history_verdict verdict =
+        history_compare(&r->history.generations, own, theirs, digest, is_marked);
+
+    if (verdict == HISTORY_AGREES && !has_only_voter && history_is_outrun(r, p))
+        return HISTORY_SET_BACK;
+    return verdict;
+}
+
+/* Stores the report, and this node's verdict on it. */
+static void history_note_report(struct replicator *r, struct history_member *m,
+                                const struct history_report *own,
+                                const struct positions_report *p)
+{
+    if (m->boot_id != p->start.boot_id)
+        m->diverged_ms = 0;
+    m->boot_id = p->start.boot_id;
+    m->report = p->history;
+    m->verdict = history_decide(r, own, p);
+}
+
+/* Whether nobody else depends on the entries that the member has lost. */
+static bool history_may_forgive(const struct history_report *own,
+                                const struct history_report *theirs)
+{
+    return (history_is_pair(own, theirs) || history_votes_alone(theirs)) &&
+           !history_is_ahead(own, theirs);
 }
 
 enum history_verdict replicator_history_received(struct replicator *r,
@@ -189,28 +223,27 @@ enum history_verdict replicator_history_received(struct replicator *r,
     const struct history_report *theirs = &p->history;
     struct history_report own = replicator_history_own(r);
     struct history_member *m = &member->history;
-    own.early_index = theirs->commit_generation ? history_early_index(r) : 0;
-    m->diverged_ms = m->boot_id == p->start.boot_id ? m->diverged_ms : 0;
-    m->boot_id = p->start.boot_id;
-    m->report = *theirs;
-    m->verdict = history_decide(r, &own, p);
+
+    if (history_has_identity(theirs))
+        own.early_index = history_early_index(r);
+    history_note_report(r, m, &own, p);
     const bool is_current = history_take_verdict(m, r->history.first_stamp, own.stamp);
-    if (m->verdict == HISTORY_DIVERGED || (is_current && theirs->verdict == HISTORY_DIVERGED)) {
+    const enum history_verdict their_verdict = is_current ? theirs->verdict : HISTORY_NONE;
+    if (m->verdict == HISTORY_DIVERGED || their_verdict == HISTORY_DIVERGED) {
         m->diverged_ms = MAX(r->io.now_ms(r->io.arg), 1);
         return HISTORY_DIVERGED;
     }
     *ret_own = history_verdict_now(r, m);
-    *ret_theirs = is_current ? theirs->verdict : HISTORY_NONE;
-    if (!own.commit_generation && !theirs->commit_generation)
+    *ret_theirs = their_verdict;
+    if (!history_has_identity(&own) && !history_has_identity(theirs))
         return m->verdict;
     if (!is_current)
         return HISTORY_NONE;
     if (m->verdict != HISTORY_AGREES)
         return m->verdict;
-    if (theirs->verdict != HISTORY_AGREES && theirs->verdict != HISTORY_LAGS)
+    if (their_verdict != HISTORY_AGREES && their_verdict != HISTORY_LAGS)
         return HISTORY_NONE;
-    if ((history_is_pair(&own, theirs) || history_votes_alone(theirs)) &&
-        !history_is_ahead(&own, theirs))
+    if (history_may_forgive(&own, theirs))
         positions_forgive(&r->positions, member, p);
-    return theirs->verdict;
+    return their_verdict;
 }

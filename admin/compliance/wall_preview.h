@@ -6,6 +6,7 @@
 #include "base/util/arena.h"
 #include "presenced/admin/v1/wall.pb-c.h"
 #include "presenced/store/v1/store.pb-c.h"
+#include "replication/read/read_wall.h"
 
 struct statedb_view;
 
@@ -16,4 +17,5 @@ int wall_preview_read(const struct statedb_view *view, const Store__Wall *wall,
                       struct arena *arena, Admin__WallEffect *ret_effect);
 
 /* The team or the domains on a side, for people. */
-char *wall_preview_side_text(const Store__Wall *wall, int side, struct arena *arena);
+char *wall_preview_side_text(const Store__Wall *wall, enum read_wall_side side,
+                             struct arena *arena);

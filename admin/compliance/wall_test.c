@@ -64,12 +64,14 @@ static void contact_name_walls(struct contact_test *t, const struct read_wall_si
         const Store__WallSlot *slot = table->slots[i];
         if (!read_wall_opposes_at(&own, other, slot->number))
             continue;
-        const int side = !(read_wall_is_on(&own, slot->number, 0) &&
-                           read_wall_is_on(other, slot->number, 1));
+        const bool is_first = read_wall_is_on(&own, slot->number, READ_WALL_FIRST) &&
+                              read_wall_is_on(other, slot->number, READ_WALL_SECOND);
+        const enum read_wall_side side = is_first ? READ_WALL_FIRST : READ_WALL_SECOND;
+        const enum read_wall_side other_side = is_first ? READ_WALL_SECOND : READ_WALL_FIRST;
         t->answer.walls[t->answer.n_walls++] = slot->wall->name;
         contact_refuse(t, "the wall %s: %s is in %s, and %s %s %s", slot->wall->name,
                        t->answer.from, wall_preview_side_text(slot->wall, side, arena), name,
-                       verb, wall_preview_side_text(slot->wall, !side, arena));
+                       verb, wall_preview_side_text(slot->wall, other_side, arena));
     }
 }
 

@@ -64,6 +64,9 @@ struct history_member {
 /* Whether the first log is more up to date (Raft paper, section 5.4.1). */
 bool history_is_ahead(const struct history_report *a, const struct history_report *b);
 
+/* Whether the log has generations. */
+bool history_has_identity(const struct history_report *report);
+
 /* Whether both are in a pair whose log has an identity. */
 bool history_is_pair(const struct history_report *a, const struct history_report *b);
 

@@ -48,8 +48,10 @@ bool read_wall_opposes(const struct read_wall_sides *one, const struct read_wall
 bool read_wall_opposes_at(const struct read_wall_sides *one,
                           const struct read_wall_sides *other, unsigned number)
 {
-    return (read_wall_is_on(one, number, 0) && read_wall_is_on(other, number, 1)) ||
-           (read_wall_is_on(one, number, 1) && read_wall_is_on(other, number, 0));
+    return (read_wall_is_on(one, number, READ_WALL_FIRST) &&
+            read_wall_is_on(other, number, READ_WALL_SECOND)) ||
+           (read_wall_is_on(one, number, READ_WALL_SECOND) &&
+            read_wall_is_on(other, number, READ_WALL_FIRST));
 }
 
 /* ---- Rows ------------------------------------------------------------------------------- */
@@ -264,15 +266,15 @@ struct read_wall_sides read_wall_sides_of_new(const struct statedb_view *view,
 
     (void)read_wall_user_labels(view, address, &labels);
     if (wall_has_label(strbuf_span(&labels), wall->team))
-        read_wall_put_on(&sides, 0, 0);
+        read_wall_put_on(&sides, READ_WALL_NEW, READ_WALL_FIRST);
     if (wall->other_team[0] && wall_has_label(strbuf_span(&labels), wall->other_team))
-        read_wall_put_on(&sides, 0, 1);
+        read_wall_put_on(&sides, READ_WALL_NEW, READ_WALL_SECOND);
     if (wall->n_domains == 0 || !read_wall_is_outside(view, address))
         return sides;
     for (struct span at = routing_domain(address); !span_is_none(at); at = wall_parent(at))
         for (size_t i = 0; i < wall->n_domains; i++)
             if (span_is(at, wall->domains[i]))
-                read_wall_put_on(&sides, 0, 1);
+                read_wall_put_on(&sides, READ_WALL_NEW, READ_WALL_SECOND);
     return sides;
 }
 

@@ -32,17 +32,27 @@ enum {
 /* What people are told. It names no wall and no team. */
 #define READ_WALL_TEXT "A policy of the organization forbids this contact."
 
+enum read_wall_side {
+    READ_WALL_FIRST,  /* the wall's team */
+    READ_WALL_SECOND, /* its other team, or its domains */
+};
+
+/* The number that read_wall_sides_of_new() gives a wall that is not stored. */
+enum { READ_WALL_NEW = 0 };
+
 /* A bit for each wall, on its first and its second side. Stored as it is. */
 struct read_wall_sides {
     uint8_t bits[2][READ_WALL_MAX / 8];
 };
 
-static inline bool read_wall_is_on(const struct read_wall_sides *s, unsigned number, int side)
+static inline bool read_wall_is_on(const struct read_wall_sides *s, unsigned number,
+                                   enum read_wall_side side)
 {
     return (unsigned)s->bits[side][number / 8] >> number % 8 & 1U;
 }
 
-static inline void read_wall_put_on(struct read_wall_sides *s, unsigned number, int side)
+static inline void read_wall_put_on(struct read_wall_sides *s, unsigned number,
+                                    enum read_wall_side side)
 {
     s->bits[side][number / 8] |= (uint8_t)(1U << number % 8);
 }
@@ -78,7 +88,7 @@ int read_wall_user_labels(const struct statedb_view *view, struct span user,
 /* Whether an address or domain is neither this cluster's nor a peer's. */
 bool read_wall_is_outside(const struct statedb_view *view, struct span address);
 
-/* The sides that a bare address would have, as number 0, of a wall that is not stored. */
+/* The sides that a bare address would have of a wall that is not stored. */
 struct read_wall_sides read_wall_sides_of_new(const struct statedb_view *view,
                                               const Store__Wall *wall, struct span address);
 

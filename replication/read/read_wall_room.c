@@ -22,7 +22,7 @@ struct read_wall_sides read_wall_room_stored(const struct read_wall_room *room)
     /* A later wall may have got the number of one that has ended. */
     const Store__WallTableRow *table = read_wall_table(room->view, &arena);
     for (size_t i = 0; i < table->n_slots; i++)
-        for (int side = 0; side < 2; side++)
+        for (enum read_wall_side side = READ_WALL_FIRST; side <= READ_WALL_SECOND; side++)
             if (table->slots[i]->since_index <= room->row->walls_index &&
                 read_wall_is_on(&stored, table->slots[i]->number, side))
                 read_wall_put_on(&sides, table->slots[i]->number, side);
@@ -31,9 +31,11 @@ struct read_wall_sides read_wall_room_stored(const struct read_wall_room *room)
 
 /* ---- Deciding --------------------------------------------------------------------------- */
 
+/* Whose side the room takes. The first rank that has a claim decides. */
 enum wall_room_rank {
-    WALL_ROOM_LAST_OCCUPANT = 1, /* whose removal would delete the room */
-    WALL_ROOM_CREATOR,           /* who is still an owner */
+    WALL_ROOM_NO_CLAIM,
+    WALL_ROOM_LAST_OCCUPANT, /* whose removal would delete the room */
+    WALL_ROOM_CREATOR,       /* who is still an owner */
     WALL_ROOM_OWNER,
     WALL_ROOM_MEMBER,
     WALL_ROOM_TEAM,
@@ -41,9 +43,9 @@ enum wall_room_rank {
 };
 
 struct wall_room_claim {
-    enum wall_room_rank rank; /* 0: none */
-    int side;
-    uint64_t order;
+    enum wall_room_rank rank;
+    enum read_wall_side side;
+    uint64_t order; /* within the rank, the lowest wins */
 };
 
 struct wall_room_vote {
@@ -52,18 +54,26 @@ struct wall_room_vote {
     size_t count;
 };
 
+static bool wall_room_beats(const struct wall_room_claim *claim,
+                            const struct wall_room_claim *best)
+{
+    if (best->rank == WALL_ROOM_NO_CLAIM)
+        return true;
+    return claim->rank != best->rank ? claim->rank < best->rank : claim->order < best->order;
+}
+
+/* Somebody on both sides of a wall has no claim there. */
 static void wall_room_count(struct wall_room_vote *v, struct read_wall_sides sides,
                             struct wall_room_claim claim)
 {
     if (!read_wall_has_side(&sides))
         return;
     for (size_t i = 0; i < v->count; i++) {
-        struct wall_room_claim *best = &v->claims[i];
-        claim.side = read_wall_is_on(&sides, v->numbers[i], 1);
-        if (read_wall_is_on(&sides, v->numbers[i], 0) != claim.side &&
-            (!best->rank || claim.rank < best->rank ||
-             (claim.rank == best->rank && claim.order < best->order)))
-            *best = claim;
+        const bool is_first = read_wall_is_on(&sides, v->numbers[i], READ_WALL_FIRST);
+        const bool is_second = read_wall_is_on(&sides, v->numbers[i], READ_WALL_SECOND);
+        claim.side = is_second ? READ_WALL_SECOND : READ_WALL_FIRST;
+        if (is_first != is_second && wall_room_beats(&claim, &v->claims[i]))
+            v->claims[i] = claim;
     }
 }
 
@@ -82,9 +92,10 @@ static struct read_wall_sides wall_room_team(const struct read_wall_room *room,
 
     if (!room->new_wall)
         return read_wall_team_sides(room->view, team);
-    if (strcmp(team, room->new_wall->team) == 0 ||
-        strcmp(team, room->new_wall->other_team) == 0)
-        read_wall_put_on(&sides, 0, strcmp(team, room->new_wall->team) != 0);
+    if (strcmp(team, room->new_wall->team) == 0)
+        read_wall_put_on(&sides, READ_WALL_NEW, READ_WALL_FIRST);
+    else if (strcmp(team, room->new_wall->other_team) == 0)
+        read_wall_put_on(&sides, READ_WALL_NEW, READ_WALL_SECOND);
     return sides;
 }
 
@@ -110,7 +121,7 @@ static void wall_room_count_all(struct wall_room_vote *v, const struct read_wall
 static void wall_room_add_result(const struct wall_room_vote *v, struct read_wall_sides *sides)
 {
     for (size_t i = 0; i < v->count; i++)
-        if (v->claims[i].rank)
+        if (v->claims[i].rank != WALL_ROOM_NO_CLAIM)
             read_wall_put_on(sides, v->numbers[i], v->claims[i].side);
 }
 
@@ -141,6 +152,12 @@ static void wall_room_keep_occupant(struct wall_room_vote *v, const struct read_
     wall_room_count(v, earliest, (struct wall_room_claim){.rank = WALL_ROOM_LAST_OCCUPANT});
 }
 
+static bool wall_room_has_side_of(const struct read_wall_sides *sides, unsigned number)
+{
+    return read_wall_is_on(sides, number, READ_WALL_FIRST) ||
+           read_wall_is_on(sides, number, READ_WALL_SECOND);
+}
+
 void read_wall_room_decide(const struct read_wall_room *room,
                            const struct read_wall_sides *wanted, struct read_wall_sides *sides)
 {
@@ -148,9 +165,8 @@ void read_wall_room_decide(const struct read_wall_room *room,
 
     v.count = 0;
     for (unsigned number = 0; number < READ_WALL_MAX; number++)
-        if ((read_wall_is_on(wanted, number, 0) || read_wall_is_on(wanted, number, 1)) &&
-            !read_wall_is_on(sides, number, 0) && !read_wall_is_on(sides, number, 1)) {
-            v.claims[v.count] = (struct wall_room_claim){0};
+        if (wall_room_has_side_of(wanted, number) && !wall_room_has_side_of(sides, number)) {
+            v.claims[v.count] = (struct wall_room_claim){.rank = WALL_ROOM_NO_CLAIM};
             v.numbers[v.count++] = (uint16_t)number;
         }
     if (v.count == 0)
@@ -161,6 +177,11 @@ void read_wall_room_decide(const struct read_wall_room *room,
     wall_room_add_result(&v, sides);
 }
 
+/* ---- Excluding -------------------------------------------------------------------------- */
+
+/* Results of read_wall_room_excludes() that are no time. */
+enum { WALL_ROOM_ADMITTED = 0, WALL_ROOM_ALWAYS_EXCLUDED = 1 };
+
 static uint64_t wall_room_excluded_since(const struct statedb_view *view, struct span room,
                                          struct span address)
 {
@@ -169,13 +190,16 @@ static uint64_t wall_room_excluded_since(const struct statedb_view *view, struct
     READ_OWNED Store__RoomRow *row = NULL;
     uint64_t since_us = UINT64_MAX;
 
-    if (!read_wall_has_side(&person) || read_room(view, room, &row) != 1 || row->host_peer)
-        return 0;
+    if (!read_wall_has_side(&person))
+        return WALL_ROOM_ADMITTED;
+    const int rc = read_room(view, room, &row);
+    if (rc != 1 || row->host_peer) /* the caller notices a failed read */
+        return WALL_ROOM_ADMITTED;
     const struct read_wall_room found = {view, room, row, NULL};
     struct read_wall_sides sides = read_wall_room_stored(&found);
     read_wall_room_decide(&found, &person, &sides);
     if (!read_wall_room_opposes(&sides, &person))
-        return 0;
+        return WALL_ROOM_ADMITTED;
     const Store__WallTableRow *table = read_wall_table(view, &arena);
     for (size_t i = 0; i < table->n_slots; i++) {
         const Store__WallSlot *slot = table->slots[i];
@@ -183,7 +207,9 @@ static uint64_t wall_room_excluded_since(const struct statedb_view *view, struct
             read_wall_opposes_at(&person, &person, slot->number))
             since_us = MIN(since_us, slot->since_us);
     }
-    return since_us == UINT64_MAX ? 1 : MAX(since_us, 1); /* the wall may just have ended */
+    if (since_us == UINT64_MAX) /* the wall has just ended */
+        return WALL_ROOM_ALWAYS_EXCLUDED;
+    return MAX(since_us, (uint64_t)WALL_ROOM_ALWAYS_EXCLUDED);
 }
 
 uint64_t read_wall_room_excludes(const struct statedb_view *view, struct span room,
@@ -192,11 +218,12 @@ uint64_t read_wall_room_excludes(const struct statedb_view *view, struct span ro
     const uint64_t mark = failed_read_mark();
     const uint64_t since_us = wall_room_excluded_since(view, room, address);
 
-    return failed_read_since(mark) ? 1 : since_us;
+    return failed_read_since(mark) ? WALL_ROOM_ALWAYS_EXCLUDED : since_us;
 }
 
 bool read_wall_room_hides(const struct statedb_view *view, struct span room,
                           const Store__RoomRow *row, struct span address)
 {
-    return row->config->is_hidden && read_wall_room_excludes(view, room, address) != 0;
+    return row->config->is_hidden &&
+           read_wall_room_excludes(view, room, address) != WALL_ROOM_ADMITTED;
 }

@@ -58,14 +58,14 @@ static void wall_audit_end_minute(struct wheel_timer *timer, void *arg)
 
 void wall_audit_add(struct im_worker *w, struct span from, struct span to, const char *what)
 {
-    CLEANUP(strbuf_done) struct strbuf pair = {0}, users = {0};
+    CLEANUP(strbuf_done) struct strbuf users = {0}, caller = {0};
     struct wall_audit *audit = &w->refusals;
     Admin__AuditRecord record = ADMIN__AUDIT_RECORD__INIT;
 
     from = im_bare(from);
     to = im_bare(to);
-    strbuf_printf(&pair, "%.*s%c%.*s", SPAN_ARG(from), '\0', SPAN_ARG(to));
-    if (w->is_closing || hashmap_find(&audit->recorded, strbuf_span(&pair)))
+    strbuf_printf(&users, "%.*s %.*s", SPAN_ARG(from), SPAN_ARG(to));
+    if (w->is_closing || hashmap_find(&audit->recorded, strbuf_span(&users)))
         return;
     if (!wheel_is_set(&audit->minute)) {
         audit->minute = (struct wheel_timer){.expired = wall_audit_end_minute, .arg = w};
@@ -75,17 +75,16 @@ void wall_audit_add(struct im_worker *w, struct span from, struct span to, const
         audit->omitted_count++;
         return;
     }
-    (void)hashmap_set(&audit->recorded, strbuf_span(&pair), audit);
+    (void)hashmap_set(&audit->recorded, strbuf_span(&users), audit);
     log_info("im: a wall has refused a contact", LOG_SPAN("from", from), LOG_SPAN("to", to),
              LOG_STR("kind", what));
-    strbuf_printf(&users, "%.*s %.*s", SPAN_ARG(from), SPAN_ARG(to));
-    record.caller = pair.data;
+    strbuf_add(&caller, from);
+    record.caller = caller.data;
     record.users = users.data;
     record.method = UNCONST("Wall/Refuse");
     record.code = UNCONST(rpc_status_name(RPC_STATUS_PERMISSION_DENIED));
     record.message = UNCONST("a wall forbids the contact");
-    wall_audit_send(w, &record,
-                    json_pack("{ssss}", "to", pair.data + from.size + 1, "kind", what));
+    wall_audit_send(w, &record, json_pack("{s:s%, s:s}", "to", to.ptr, to.size, "kind", what));
 }
 
 void wall_audit_feed_row(struct im_worker *w, const Store__FeedRow *row)

@@ -19,31 +19,66 @@ enum {
     WALL_PRESENCE_PAUSE_MS = 250, /* between the beginnings of two sweeps */
 };
 
-/* The values of user.walled. */
-static char wall_presence_hidden;  /* the client and the contact hold nothing of each other */
-static char wall_presence_pending; /* stopped before the sweep came: they may still do so */
-static char wall_presence_passed;  /* let through before the sweep came: they do so again */
+/* What the user's clients and a contact hold of each other's presence. */
+enum wall_presence_state {
+    WALL_PRESENCE_UNNOTED, /* the contact is not in user.walled */
+    WALL_PRESENCE_HIDDEN,  /* nothing */
+    WALL_PRESENCE_PENDING, /* stopped before the sweep came: they may still hold some */
+    WALL_PRESENCE_PASSED,  /* let through before the sweep came: they hold some again */
+    WALL_PRESENCE_STATES
+};
+
+static enum wall_presence_state wall_presence_state(const struct hashmap *walled,
+                                                    struct span contact)
+{
+    const enum wall_presence_state *state = hashmap_find(walled, contact);
+    return state ? *state : WALL_PRESENCE_UNNOTED;
+}
+
+static void wall_presence_set_state(struct user *u, struct span contact,
+                                    enum wall_presence_state state)
+{
+    static enum wall_presence_state values[WALL_PRESENCE_STATES] = {
+        WALL_PRESENCE_UNNOTED, WALL_PRESENCE_HIDDEN, WALL_PRESENCE_PENDING,
+        WALL_PRESENCE_PASSED}; /* a hash map holds pointers */
+    (void)hashmap_set(&u->walled, contact, &values[state]);
+}
 
 /* ---- Stopping --------------------------------------------------------------------------- */
 
+static bool wall_presence_is_exchanged(struct user *u, struct span contact)
+{
+    return (u->sessions && user_contact(u, contact).is_to) || user_has_subscriber(u, contact);
+}
+
+static void wall_presence_note_stopped(struct user *u, struct span contact)
+{
+    const enum wall_presence_state state = wall_presence_state(&u->walled, contact);
+
+    if (state == WALL_PRESENCE_PASSED) {
+        wall_presence_set_state(u, contact, WALL_PRESENCE_PENDING);
+    } else if (state == WALL_PRESENCE_UNNOTED && wall_presence_is_exchanged(u, contact)) {
+        const bool is_swept = u->wall_version == read_wall_version(im_view(u->worker->im));
+        wall_presence_set_state(u, contact,
+                                is_swept ? WALL_PRESENCE_HIDDEN : WALL_PRESENCE_PENDING);
+    }
+}
+
+static void wall_presence_note_passed(struct user *u, struct span contact)
+{
+    if (wall_presence_state(&u->walled, contact) == WALL_PRESENCE_HIDDEN)
+        wall_presence_set_state(u, contact, WALL_PRESENCE_PASSED);
+}
+
 bool wall_presence_stops(struct user *u, struct span address)
 {
-    const struct statedb_view *view = im_view(u->worker->im);
-    const bool is_separated = read_wall_separates(view, user_name(u), address);
+    const bool is_separated =
+        read_wall_separates(im_view(u->worker->im), user_name(u), address);
 
-    if (!is_separated && hashmap_count(&u->walled) == 0)
-        return false;
-    const struct span contact = im_bare(address);
-    const void *state = hashmap_find(&u->walled, contact);
-    if (state == (is_separated ? &wall_presence_passed : &wall_presence_hidden))
-        (void)hashmap_set(&u->walled, contact,
-                          is_separated ? &wall_presence_pending : &wall_presence_passed);
-    else if (is_separated && !state &&
-             ((u->sessions && user_contact(u, contact).is_to) ||
-              user_has_subscriber(u, contact)))
-        (void)hashmap_set(&u->walled, contact,
-                          u->wall_version == read_wall_version(view) ? &wall_presence_hidden
-                                                                     : &wall_presence_pending);
+    if (is_separated)
+        wall_presence_note_stopped(u, im_bare(address));
+    else if (hashmap_count(&u->walled) > 0)
+        wall_presence_note_passed(u, im_bare(address));
     return is_separated;
 }
 
@@ -60,38 +95,51 @@ static void wall_presence_withdraw(struct im_worker *w, struct span from, struct
 
 bool wall_presence_stops_inbound(struct user *u, const struct presence *p)
 {
-    if (!wall_presence_stops(u, p->from))
-        return false;
+    const bool is_stopped = wall_presence_stops(u, p->from);
+
     /* The sweep will not find this resource any more, but the clients still show it. */
-    if (p->kind == PRESENCE_UNAVAILABLE &&
-        hashmap_find(&u->walled, im_bare(p->from)) == &wall_presence_pending)
+    if (is_stopped && p->kind == PRESENCE_UNAVAILABLE &&
+        wall_presence_state(&u->walled, im_bare(p->from)) == WALL_PRESENCE_PENDING)
         wall_presence_withdraw(u->worker, p->from, user_name(u));
-    return true;
+    return is_stopped;
 }
 
 bool wall_presence_stops_outbound(struct user *u, struct span address)
 {
-    return (hashmap_count(&u->walled) > 0 ||
-            read_wall_separates(im_view(u->worker->im), user_name(u), address)) &&
-           !im_is_local(u->worker->im, address) && wall_presence_stops(u, address);
+    const struct im *im = u->worker->im;
+    const bool is_concerned = hashmap_count(&u->walled) > 0 ||
+                              read_wall_separates(im_view(im), user_name(u), address);
+
+    if (!is_concerned || im_is_local(im, address))
+        return false;
+    return wall_presence_stops(u, address);
+}
+
+/* The server's own errors pass a wall. Only the server answers from a bare JID. */
+static bool wall_presence_is_own_error(const struct actor_msg *n)
+{
+    if (n->presence)
+        return n->presence->kind == PRESENCE_ERROR && n->presence->reason;
+    return n->packet->kind == PACKET_IQ_ERROR && span_is_none(im_resource(n->packet->from));
+}
+
+/* No user of a peer sees a probe. The end of a list tells a watcher that nobody is online. */
+static bool wall_presence_is_for_peer_server(const struct im *im, struct span to,
+                                             const struct actor_msg *n)
+{
+    const struct presence *p = n->presence;
+
+    return p && p->kind != PRESENCE_ERROR && im_peer_of(im, to) > ROUTING_FEDERATION &&
+           (n->kind == ACTOR_MSG_PROBE || p->temporary == PRESENCE_TEMPORARY_END);
 }
 
 bool wall_presence_stops_remote(struct im_worker *w, struct span to, const struct actor_msg *n)
 {
-    const struct presence *p = n->presence;
-
-    if (n->kind == ACTOR_MSG_BOUNCE || n->is_withdrawal ||
-        !read_wall_separates(im_view(w->im), p ? p->from : n->packet->from, to))
+    if (n->kind == ACTOR_MSG_BOUNCE || n->is_withdrawal)
         return false;
-    if (!p) /* only the server answers from a bare JID */
-        return n->packet->kind != PACKET_IQ_ERROR ||
-               !span_is_none(im_resource(n->packet->from));
-    if (p->kind == PRESENCE_ERROR)
-        return !p->reason;
-    /* No user of a peer sees a probe. The end of a list tells a watcher that nobody is online.
-     */
-    return im_peer_of(w->im, to) <= ROUTING_FEDERATION ||
-           (n->kind != ACTOR_MSG_PROBE && p->temporary != PRESENCE_TEMPORARY_END);
+    const struct span from = n->presence ? n->presence->from : n->packet->from;
+    return read_wall_separates(im_view(w->im), from, to) && !wall_presence_is_own_error(n) &&
+           !wall_presence_is_for_peer_server(w->im, to, n);
 }
 
 /* ---- Withdrawing ------------------------------------------------------------------------ */
@@ -116,10 +164,13 @@ void wall_presence_receive(struct im_worker *w, struct span user, const struct a
 {
     struct user *u = user_find(w, user);
 
-    if (u && n->kind == ACTOR_MSG_WALLED && user_has_subscriber(u, n->presence->from))
+    if (!u)
+        return;
+    if (n->kind == ACTOR_MSG_WALLED && user_has_subscriber(u, n->presence->from))
         wall_presence_withdraw_resources(u, n->presence->from);
-    for (struct session *s = u && n->is_withdrawal ? u->sessions : NULL; s; s = s->next)
-        wall_presence_show(s, n->presence);
+    if (n->is_withdrawal)
+        for (struct session *s = u->sessions; s; s = s->next)
+            wall_presence_show(s, n->presence);
 }
 
 /* ---- The sweep -------------------------------------------------------------------------- */
@@ -174,35 +225,39 @@ static void wall_presence_check_contact(struct span contact, struct user_contact
         (void)wall_presence_stops(step->user, contact);
 }
 
-/* Copies the keys that a wall separates from the user into `out`, NUL-terminated. */
-static struct span wall_presence_select(const struct user *u, const struct hashmap *addresses,
-                                        struct strbuf *out)
+/* A copy of the keys that a wall separates from the user, so that the caller can remove them.
+ */
+static struct hashmap wall_presence_select(struct user *u, const struct hashmap *addresses)
 {
+    struct hashmap selected = {0};
     struct span address;
 
-    strbuf_clear(out);
     for (size_t at = 0; hashmap_next(addresses, &at, &address, NULL);)
         if (read_wall_separates(im_view(u->worker->im), user_name(u), address))
-            strbuf_printf(out, "%.*s%c", SPAN_ARG(address), '\0');
-    return strbuf_span(out);
+            (void)hashmap_set(&selected, address, u);
+    return selected;
 }
 
-/* Directed presence from the user, and the resources of other servers that the user sees. */
-static void wall_presence_check_others(struct user *u)
+static void wall_presence_check_directed(struct user *u, struct live_session *l)
 {
-    CLEANUP(strbuf_done) struct strbuf buffer = {0};
+    CLEANUP(hashmap_done) struct hashmap walled = wall_presence_select(u, &l->directed);
+    struct span to;
 
-    for (struct live_session *l = u->live_sessions; l; l = l->next) {
-        const struct span all = wall_presence_select(u, &l->directed, &buffer);
-        for (size_t at = 0; at < all.size; at += strlen(all.ptr + at) + 1) {
-            wall_presence_withdraw(u->worker, span_text(l->address), span_text(all.ptr + at));
-            live_session_direct(l, span_text(all.ptr + at), false);
-        }
+    for (size_t at = 0; hashmap_next(&walled, &at, &to, NULL);) {
+        wall_presence_withdraw(u->worker, span_text(l->address), to);
+        live_session_direct(l, to, false);
     }
-    const struct span all = wall_presence_select(u, &u->seen_remote, &buffer);
-    for (size_t at = 0; at < all.size; at += strlen(all.ptr + at) + 1) {
-        wall_presence_withdraw(u->worker, span_text(all.ptr + at), user_name(u));
-        (void)hashmap_remove(&u->seen_remote, span_text(all.ptr + at));
+}
+
+/* The resources of other servers that the user sees. */
+static void wall_presence_check_seen(struct user *u)
+{
+    CLEANUP(hashmap_done) struct hashmap walled = wall_presence_select(u, &u->seen_remote);
+    struct span from;
+
+    for (size_t at = 0; hashmap_next(&walled, &at, &from, NULL);) {
+        wall_presence_withdraw(u->worker, from, user_name(u));
+        (void)hashmap_remove(&u->seen_remote, from);
     }
 }
 
@@ -212,23 +267,25 @@ static void wall_presence_sweep_user(struct wall_presence_step *step, struct use
     const uint64_t version = read_wall_version(view);
     const struct read_wall_sides sides = read_wall_sides(view, user_name(u));
     struct span contact;
-    void *state = NULL;
 
     step->user = u;
     if (read_wall_has_side(&sides) && u->wall_version != version) {
         if (u->sessions)
             user_each_contact(u, wall_presence_check_contact, step);
         user_each_subscriber(u, wall_presence_check_subscriber, step);
-        wall_presence_check_others(u);
+        for (struct live_session *l = u->live_sessions; l; l = l->next)
+            wall_presence_check_directed(u, l);
+        wall_presence_check_seen(u);
     }
     struct hashmap noted = u->walled;
     u->walled = (struct hashmap){0};
-    for (size_t at = 0; hashmap_next(&noted, &at, &contact, &state);) {
+    for (size_t at = 0; hashmap_next(&noted, &at, &contact, NULL);) {
+        const enum wall_presence_state state = wall_presence_state(&noted, contact);
         const bool is_separated = read_wall_separates(view, user_name(u), contact);
-        if (state == &wall_presence_pending || (state == &wall_presence_passed && is_separated))
+        if (state == WALL_PRESENCE_PENDING || (state == WALL_PRESENCE_PASSED && is_separated))
             wall_presence_hide(step, contact);
         if (is_separated)
-            (void)hashmap_set(&u->walled, contact, &wall_presence_hidden);
+            wall_presence_set_state(u, contact, WALL_PRESENCE_HIDDEN);
         else
             block_change_lift(u, contact);
     }
@@ -313,7 +370,10 @@ static void wall_presence_take_contact(struct span contact, struct user_contact 
 {
     const struct wall_presence_takeover *t = arg;
 
-    if (!c.is_to || !wall_presence_stops(t->session->user, contact) || !t->may_have_seen)
+    if (!c.is_to)
+        return;
+    const bool is_stopped = wall_presence_stops(t->session->user, contact);
+    if (!is_stopped || !t->may_have_seen)
         return;
     struct presence *p = presence_new(&(struct presence){
         .kind = PRESENCE_UNAVAILABLE, .from = contact, .to = t->session->live.bare});

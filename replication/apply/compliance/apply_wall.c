@@ -47,9 +47,9 @@ static struct read_wall_sides wall_named_sides(const Store__WallTableRow *table,
 
     for (size_t i = 0; i < table->n_slots; i++) {
         if (strcmp(table->slots[i]->wall->team, team) == 0)
-            read_wall_put_on(&sides, table->slots[i]->number, 0);
+            read_wall_put_on(&sides, table->slots[i]->number, READ_WALL_FIRST);
         if (strcmp(table->slots[i]->wall->other_team, team) == 0)
-            read_wall_put_on(&sides, table->slots[i]->number, 1);
+            read_wall_put_on(&sides, table->slots[i]->number, READ_WALL_SECOND);
     }
     return sides;
 }
@@ -158,14 +158,14 @@ static bool wall_insert(struct apply *a, Store__WallTableRow *table, uint64_t pe
     size_t size = store__wall__get_packed_size(wall);
 
     for (size_t i = 0; i < table->n_slots; i++) {
-        read_wall_put_on(&used, table->slots[i]->number, 0);
+        read_wall_put_on(&used, table->slots[i]->number, READ_WALL_FIRST);
         if (table->slots[i]->peer == peer)
             size += store__wall__get_packed_size(table->slots[i]->wall);
     }
     if (table->n_slots == READ_WALL_MAX || size > APPLY_WALL_SIZE_MAX)
         return false;
     store__wall_slot__init(slot);
-    while (read_wall_is_on(&used, slot->number, 0))
+    while (read_wall_is_on(&used, slot->number, READ_WALL_FIRST))
         slot->number++;
     slot->wall = wall;
     slot->peer = peer;
