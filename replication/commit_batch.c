@@ -7,7 +7,7 @@
 #include "replication/applying.h"
 #include "replication/log/raftdb.h"
 #include "replication/raft/command.h"
-#include "replication/raft/level.h"
+#include "replication/raft/level_past.h"
 #include "replication/read/read_generations.h"
 #include "replication/read/read_node.h"
 #include "replication/state/keyspace.h"

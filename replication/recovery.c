@@ -14,7 +14,7 @@
 #include "replication/log/raftdb.h"
 #include "replication/raft/command.h"
 #include "replication/raft/consensus_boot.h"
-#include "replication/raft/level.h"
+#include "replication/raft/level_past.h"
 #include "replication/raft/membership.h"
 #include "replication/read/read.h"
 #include "replication/read/read_node.h"

@@ -3,7 +3,7 @@
 #include "base/util/cleanup.h"
 #include "replication/log/crc32c.h"
 #include "replication/raft/command.h"
-#include "replication/raft/level.h"
+#include "replication/raft/level_past.h"
 #include "replication/read/read_generations.h"
 #include "replication/read/read_node.h"
 #include "replication/replicator_core.h"

@@ -5,7 +5,7 @@
 #include "replication/log/damage.h"
 #include "replication/log/raftdb.h"
 #include "replication/raft/command.h"
-#include "replication/raft/level.h"
+#include "replication/raft/level_past.h"
 #include "replication/read/read.h"
 #include "replication/read/read_node.h"
 #include "replication/recovery.h"

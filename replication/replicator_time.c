@@ -4,7 +4,7 @@
  * (running_time.h) in the log. */
 #include "base/util/cleanup.h"
 #include "replication/raft/command.h"
-#include "replication/raft/level.h"
+#include "replication/raft/level_past.h"
 #include "replication/raft/raft_rpc.h"
 #include "replication/read/read_node.h"
 #include "replication/read/read_time.h"

@@ -2,7 +2,7 @@
 #include "cluster/ha/handover.h"
 
 #include "cluster/ha/node_view.h"
-#include "replication/raft/level.h"
+#include "replication/raft/level_past.h"
 #include "replication/replica.h"
 
 enum { HANDOVER_SILENT_MS = 2000 }; /* four reports */

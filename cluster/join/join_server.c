@@ -22,7 +22,7 @@
 #include "replication/apply/refusal.h"
 #include "replication/commit_send.h"
 #include "replication/raft/command.h"
-#include "replication/raft/level.h"
+#include "replication/raft/level_past.h"
 #include "replication/read/read.h"
 #include "replication/read/read_cursor.h"
 #include "replication/read/read_node.h"

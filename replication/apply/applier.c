@@ -57,7 +57,7 @@
 #include "replication/apply/user/apply_upload.h"
 #include "replication/apply/user/apply_users.h"
 #include "replication/raft/command_level.h"
-#include "replication/raft/level.h"
+#include "replication/raft/level_past.h"
 #include "replication/read/read_compliance.h"
 #include "replication/read/read_conversation.h"
 #include "replication/read/read_version.h"

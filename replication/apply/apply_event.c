@@ -3,7 +3,7 @@
 
 #include "base/util/arena.h"
 #include "base/util/macros.h"
-#include "replication/raft/level.h"
+#include "replication/raft/level_past.h"
 
 static void apply_event_add(struct apply *a, const char *name, Store__FeedRow *row)
 {

@@ -7,7 +7,7 @@
 #include "base/util/utc_time.h"
 #include "replication/apply/apply_time.h"
 #include "replication/apply/peer/apply_room_withdrawal.h"
-#include "replication/raft/level.h"
+#include "replication/raft/level_past.h"
 #include "replication/read/read_account.h"
 #include "replication/read/read_time.h"
 

@@ -9,7 +9,7 @@
 #include "replication/apply/peer/apply_federation.h"
 #include "replication/apply/peer/apply_own_entry.h"
 #include "replication/apply/peer/apply_peer.h"
-#include "replication/raft/level.h"
+#include "replication/raft/level_past.h"
 #include "replication/read/read_compliance.h"
 
 enum { SETTING_NAME_MAX = 128, SETTING_VALUE_MAX = 64 * 1024 }; /* bytes */

@@ -5,7 +5,7 @@
 #include "replication/apply/apply.h"
 #include "replication/apply/apply_node.h"
 #include "replication/apply/apply_redate.h"
-#include "replication/raft/level.h"
+#include "replication/raft/level_past.h"
 #include "replication/raft/running_time.h"
 #include "replication/raft/trusted_time.h"
 #include "replication/read/read_time.h"

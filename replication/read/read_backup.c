@@ -4,7 +4,7 @@
 #include "base/util/macros.h"
 #include "proto/auth/address.h"
 #include "replication/raft/command.h"
-#include "replication/raft/level.h"
+#include "replication/raft/level_past.h"
 #include "replication/read/read.h"
 #include "replication/read/read_address.h"
 #include "replication/read/read_history.h"

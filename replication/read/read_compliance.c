@@ -5,7 +5,7 @@
 
 #include "base/util/cleanup.h"
 #include "proto/auth/upload_slot.h"
-#include "replication/raft/level.h"
+#include "replication/raft/level_past.h"
 #include "replication/read/read.h"
 #include "replication/read/read_account.h"
 #include "replication/read/read_address.h"

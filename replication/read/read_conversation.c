@@ -5,7 +5,7 @@
 
 #include "base/util/cleanup.h"
 #include "proto/archive/stored_payload.h"
-#include "replication/raft/level.h"
+#include "replication/raft/level_past.h"
 #include "replication/read/read.h"
 #include "replication/read/read_address.h"
 #include "replication/read/read_archive_id.h"

@@ -4,7 +4,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/decimal.h"
 #include "base/util/utc_time.h"
-#include "replication/raft/level.h"
+#include "replication/raft/level_past.h"
 #include "replication/read/read_core.h"
 #include "replication/read/read_defaults.h"
 #include "replication/read/read_node.h"

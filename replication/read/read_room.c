@@ -7,7 +7,7 @@
 #include "base/util/decimal.h"
 #include "base/util/strbuf.h"
 #include "proto/archive/stored_payload.h"
-#include "replication/raft/level.h"
+#include "replication/raft/level_past.h"
 #include "replication/read/read.h"
 #include "replication/read/read_compliance.h"
 #include "replication/read/read_core.h"

@@ -6,7 +6,7 @@
 #include "base/util/cleanup.h"
 #include "proto/archive/stored_payload.h"
 #include "replication/log/crc32c.h"
-#include "replication/raft/level.h"
+#include "replication/raft/level_past.h"
 #include "replication/read/read.h"
 #include "replication/read/read_core.h"
 #include "replication/read/read_node.h"

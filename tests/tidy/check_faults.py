@@ -20,6 +20,7 @@ CLEAN = {
     "tests/fuzz/corpus/frame/whole": "a",
     ".clang-format": (HERE / "../../.clang-format").read_text(),
     "tests/tidy/libraries.txt": (HERE / "libraries.txt").read_text(),
+    "replication/raft/level_past.h": (HERE / "../../replication/raft/level_past.h").read_text(),
     "deploy/demo": "#!/bin/bash\n# SPDX-License-Identifier: Apache-2.0\necho hi\n",
 }
 FRAME = CLEAN["proto/http/frame.c"]
@@ -73,6 +74,8 @@ PLANTED = [
     ("includes", "proto/http/frame.c", FRAME.replace("<string.h>\n\n", "<string.h>\n")),
     ("includes", "proto/http/frame.c", SPDX + '#include "base/mem.h"\n\n#include <string.h>\n'),
     ("libraries", "base/mem.h", SPDX + "#include <raft.h>\n"),
+    ("levels", "node/old.c", SPDX + '#include "replication/raft/level_past.h"\n'),
+    ("levels", "admin/old.c", SPDX + "int x = LEVEL_WALLS;\n"),
     ("tree", "server/x.c", SPDX),
     ("shell", "deploy/demo", "#!/bin/bash\ncd $1\n"),
     ("format", "base/mem.h", SPDX + "int  mem_x( void );\n"),

@@ -71,7 +71,7 @@ OLD_FORMS = [
      "use READ_OWNED", ()),
     (r"(?:strcmp\(|span_is\(span_text\()[\w>-]*result->reason", "use refusal_of()", ()),
     (r"\bkeyspace_cluster\([^;,]*,[^;,]*,\s*'", "name the tag in keyspace_tag.h", ()),
-    (r"_(?:has|require)_level\([^;,]*,\s*\d", "name the level in level.h", ()),
+    (r"_(?:has|lacks|require)_level\([^;,]*,\s*\d", "name the level in level.h", ()),
     # These must not allocate, or keep their command or its result.
     (r"\breplica_propose\(", "use commit_send()",
      ("replication/", "tests/", "cluster/services/core/services_propose.c",
@@ -316,6 +316,16 @@ def check_libraries():
                 if re.fullmatch(header, found.group(1)) and \
                         not any(name(path).startswith(p) for p in places):
                     yield f"{name(path)}:{line}: <{found.group(1)}> belongs to {' '.join(places)}"
+
+
+def check_levels():
+    """Only the store and the changes of membership know the levels of earlier releases."""
+    past = re.findall(r"LEVEL_\w+(?= =)", (ROOT / "replication/raft/level_past.h").read_text())
+    pattern = "|".join([r"level_past\.h", *(rf"\b{n}\b" for n in past)])
+    for path in files(".c", ".h"):
+        if not name(path).startswith(("replication/", "cluster/ha/", "cluster/join/", "tests/")):
+            for line, found in hits(path, pattern, path.read_text()):
+                yield f"{name(path)}:{line}: {found.group()}: this code never runs below the floor"
 
 
 def check_tree():

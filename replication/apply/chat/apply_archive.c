@@ -13,7 +13,7 @@
 #include "replication/apply/removal/removal_table.h"
 #include "replication/apply/user/apply_address.h"
 #include "replication/apply/user/apply_policy.h"
-#include "replication/raft/level.h"
+#include "replication/raft/level_past.h"
 
 enum {
     ARCHIVE_STEP_MAX = 10000, /* rows per trim step, which delays all later entries */

@@ -4,7 +4,7 @@
 #include "replication/apply/chat/apply_file.h"
 #include "replication/apply/compliance/apply_holds.h"
 #include "replication/apply/compliance/apply_kept_file.h"
-#include "replication/raft/level.h"
+#include "replication/raft/level_past.h"
 #include "replication/read/read_backup.h"
 #include "replication/read/read_compliance.h"
 #include "replication/read/read_history.h"

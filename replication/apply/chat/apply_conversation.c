@@ -5,7 +5,7 @@
 #include "proto/archive/stored_payload.h"
 #include "replication/apply/apply.h"
 #include "replication/apply/user/apply_item.h"
-#include "replication/raft/level.h"
+#include "replication/raft/level_past.h"
 #include "replication/read/read_archive_id.h"
 #include "replication/read/read_compliance.h"
 #include "replication/read/read_conversation.h"

@@ -10,6 +10,7 @@
 #include "replication/apply/user/apply_address.h"
 #include "replication/log/crc32c.h"
 #include "replication/raft/level.h"
+#include "replication/raft/level_past.h"
 #include "replication/read/read_spool.h"
 
 enum {

@@ -20,7 +20,7 @@
 #include "replication/apply/peer/apply_component.h"
 #include "replication/apply/peer/apply_outbox.h"
 #include "replication/apply/peer/apply_room_mirror.h"
-#include "replication/raft/level.h"
+#include "replication/raft/level_past.h"
 #include "replication/read/read_compliance.h"
 #include "replication/read/read_conversation.h"
 #include "replication/read/read_peer_room.h"

@@ -2,7 +2,7 @@
 #include "replication/apply/chat/apply_history.h"
 
 #include "base/util/cleanup.h"
-#include "replication/raft/level.h"
+#include "replication/raft/level_past.h"
 #include "replication/read/read_archive.h"
 #include "replication/read/read_expiry.h"
 #include "replication/state/statedb_scan.h"

@@ -21,7 +21,7 @@
 #include "replication/apply/peer/apply_room_host.h"
 #include "replication/apply/removal/removal_table.h"
 #include "replication/apply/user/apply_address.h"
-#include "replication/raft/level.h"
+#include "replication/raft/level_past.h"
 #include "replication/read/read_move.h"
 
 enum { MESSAGE_EARLY_MAX = 32 }; /* early copies per message; more than a user has sessions */

@@ -5,7 +5,7 @@
 #include "base/util/lookalike.h"
 #include "replication/apply/apply.h"
 #include "replication/apply/chat/apply_server_message.h"
-#include "replication/raft/level.h"
+#include "replication/raft/level_past.h"
 
 static bool nick_is_imitation(struct apply *a, const char *nick)
 {

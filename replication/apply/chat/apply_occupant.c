@@ -10,7 +10,7 @@
 #include "replication/apply/peer/apply_homes.h"
 #include "replication/apply/peer/apply_room_host.h"
 #include "replication/apply/peer/apply_room_mirror.h"
-#include "replication/raft/level.h"
+#include "replication/raft/level_past.h"
 #include "replication/read/read_room.h"
 
 bool apply_occupant_is_room(struct apply *a, struct span room)

@@ -3,7 +3,7 @@
 
 #include "base/util/cleanup.h"
 #include "replication/apply/user/apply_policy.h"
-#include "replication/raft/level.h"
+#include "replication/raft/level_past.h"
 #include "replication/read/read_roster.h"
 
 enum {

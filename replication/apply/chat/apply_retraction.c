@@ -13,7 +13,7 @@
 #include "replication/apply/peer/apply_room_withdrawal.h"
 #include "replication/apply/user/apply_address.h"
 #include "replication/apply/user/apply_policy.h"
-#include "replication/raft/level.h"
+#include "replication/raft/level_past.h"
 #include "replication/read/read_archive.h"
 #include "replication/read/read_history.h"
 #include "replication/read/read_retraction.h"

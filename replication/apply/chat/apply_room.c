@@ -14,7 +14,7 @@
 #include "replication/apply/peer/apply_homes.h"
 #include "replication/apply/peer/apply_room_host.h"
 #include "replication/apply/peer/apply_room_withdrawal.h"
-#include "replication/raft/level.h"
+#include "replication/raft/level_past.h"
 #include "replication/read/read_room.h"
 
 /* A RoomChange being applied. */

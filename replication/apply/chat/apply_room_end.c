@@ -7,7 +7,7 @@
 #include "replication/apply/removal/removal_table.h"
 #include "replication/apply/user/apply_address.h"
 #include "replication/apply/user/apply_purge.h"
-#include "replication/raft/level.h"
+#include "replication/raft/level_past.h"
 
 /* Messages deleted in the first step, and from level 2 on in each later one. */
 enum { ROOM_END_SWEEP_MAX = 1024, ROOM_END_SWEEP_LATER = 128 };

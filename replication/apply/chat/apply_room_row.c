@@ -12,7 +12,7 @@
 #include "replication/apply/compliance/apply_holds.h"
 #include "replication/apply/peer/apply_homes.h"
 #include "replication/apply/peer/apply_room_host.h"
-#include "replication/raft/level.h"
+#include "replication/raft/level_past.h"
 #include "replication/read/read_archive.h"
 #include "replication/read/read_room.h"
 #include "replication/read/routing.h"

@@ -6,7 +6,7 @@
 #include "replication/apply/chat/apply_occupant.h"
 #include "replication/apply/chat/room_privilege.h"
 #include "replication/apply/user/apply_team.h"
-#include "replication/raft/level.h"
+#include "replication/raft/level_past.h"
 #include "replication/read/read_conversation.h"
 
 static struct apply_list room_team_rooms(struct apply *a, const char *team, size_t max)

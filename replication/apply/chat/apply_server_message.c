@@ -5,7 +5,7 @@
 #include "replication/apply/chat/apply_dedupe.h"
 #include "replication/apply/chat/apply_message.h"
 #include "replication/apply/chat/apply_room_row.h"
-#include "replication/raft/level.h"
+#include "replication/raft/level_past.h"
 #include "replication/read/read_room.h"
 
 static enum refusal server_message_to_room(struct apply *a, Store__MessagePut *put)

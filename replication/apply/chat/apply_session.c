@@ -11,7 +11,7 @@
 #include "replication/apply/chat/apply_mark.h"
 #include "replication/apply/chat/apply_message.h"
 #include "replication/apply/chat/apply_occupant.h"
-#include "replication/raft/level.h"
+#include "replication/raft/level_past.h"
 #include "replication/read/read.h"
 
 enum {

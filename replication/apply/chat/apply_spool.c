@@ -9,7 +9,7 @@
 #include "replication/apply/chat/apply_session.h"
 #include "replication/apply/compliance/apply_compliance.h"
 #include "replication/apply/user/apply_address.h"
-#include "replication/raft/level.h"
+#include "replication/raft/level_past.h"
 #include "replication/read/read_spool.h"
 
 /* Accepts the next message of the node's spool, and no other. */

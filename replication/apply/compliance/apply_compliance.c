@@ -10,7 +10,7 @@
 #include "replication/apply/compliance/apply_kept_file.h"
 #include "replication/apply/user/apply_address.h"
 #include "replication/apply/user/apply_policy.h"
-#include "replication/raft/level.h"
+#include "replication/raft/level_past.h"
 #include "replication/read/read_compliance.h"
 #include "replication/read/read_peer_room.h"
 #include "replication/read/read_room.h"

@@ -6,7 +6,7 @@
 #include "replication/apply/apply_grace.h"
 #include "replication/apply/compliance/apply_holds.h"
 #include "replication/apply/compliance/apply_kept_file.h"
-#include "replication/raft/level.h"
+#include "replication/raft/level_past.h"
 #include "replication/read/read_compliance.h"
 #include "replication/read/read_history.h"
 

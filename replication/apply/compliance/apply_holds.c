@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "replication/apply/apply.h"
-#include "replication/raft/level.h"
+#include "replication/raft/level_past.h"
 #include "replication/read/read_compliance.h"
 
 bool apply_holds_state(struct apply *a, Store__ComplianceState *ret_state)

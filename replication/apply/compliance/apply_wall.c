@@ -3,7 +3,7 @@
 
 #include "base/util/cleanup.h"
 #include "proto/rpc/rpc_message.h"
-#include "replication/raft/level.h"
+#include "replication/raft/level_past.h"
 #include "replication/read/read_compliance.h"
 #include "replication/read/read_peer.h"
 

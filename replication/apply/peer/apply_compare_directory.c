@@ -8,7 +8,7 @@
 #include "replication/apply/peer/apply_peer_accounts.h"
 #include "replication/apply/peer/apply_peer_users.h"
 #include "replication/apply/peer/apply_shared_object.h"
-#include "replication/raft/level.h"
+#include "replication/raft/level_past.h"
 #include "replication/read/read_peer.h"
 
 enum { ENTRIES_ATTRIBUTES_SIZE = 300 }; /* about what is added to a user when it is sent */

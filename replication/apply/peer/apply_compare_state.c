@@ -2,7 +2,7 @@
 #include "replication/apply/peer/apply_compare_state.h"
 
 #include "base/util/utf8.h"
-#include "replication/raft/level.h"
+#include "replication/raft/level_past.h"
 #include "replication/read/read_peer.h"
 
 enum { COMPARE_STATE_NAME_MAX = 200 }; /* bytes of an example */

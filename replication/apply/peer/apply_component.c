@@ -5,7 +5,7 @@
 
 #include "base/util/cursor.h"
 #include "replication/apply/apply.h"
-#include "replication/raft/level.h"
+#include "replication/raft/level_past.h"
 
 bool apply_component_is(struct apply *a, struct span address)
 {

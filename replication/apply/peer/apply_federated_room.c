@@ -8,7 +8,7 @@
 #include "replication/apply/apply.h"
 #include "replication/apply/chat/apply_history.h"
 #include "replication/apply/peer/apply_outbox.h"
-#include "replication/raft/level.h"
+#include "replication/raft/level_past.h"
 #include "replication/read/read_room.h"
 
 enum { FEDERATED_HISTORY_DEFAULT = 20, FEDERATED_HISTORY_MAX = 50 }; /* messages */

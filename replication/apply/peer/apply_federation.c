@@ -8,7 +8,7 @@
 #include "replication/apply/peer/apply_outbox.h"
 #include "replication/apply/peer/apply_room_host.h"
 #include "replication/apply/peer/apply_room_mirror.h"
-#include "replication/raft/level.h"
+#include "replication/raft/level_past.h"
 #include "replication/read/read_peer.h"
 
 /* Keeps the first secret, so that dialback keys in flight stay valid. */

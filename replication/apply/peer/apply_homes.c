@@ -12,7 +12,7 @@
 #include "replication/apply/peer/apply_own_entry.h"
 #include "replication/apply/removal/removal_table.h"
 #include "replication/apply/user/apply_address.h"
-#include "replication/raft/level.h"
+#include "replication/raft/level_past.h"
 #include "replication/read/read_identity.h"
 #include "replication/read/read_peer.h"
 #include "replication/read/read_room.h"

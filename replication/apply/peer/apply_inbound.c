@@ -18,7 +18,7 @@
 #include "replication/apply/refusal.h"
 #include "replication/apply/user/apply_address.h"
 #include "replication/apply/user/apply_roster.h"
-#include "replication/raft/level.h"
+#include "replication/raft/level_past.h"
 #include "replication/read/read_move.h"
 #include "replication/read/read_peer_room.h"
 

@@ -24,7 +24,7 @@
 #include "replication/apply/user/apply_roster.h"
 #include "replication/apply/user/apply_team.h"
 #include "replication/apply/user/apply_users.h"
-#include "replication/raft/level.h"
+#include "replication/raft/level_past.h"
 #include "replication/read/read_identity.h"
 #include "replication/read/read_object.h"
 

@@ -14,7 +14,7 @@
 #include "replication/apply/user/apply_item.h"
 #include "replication/apply/user/apply_member_rows.h"
 #include "replication/apply/user/apply_purge.h"
-#include "replication/raft/level.h"
+#include "replication/raft/level_past.h"
 #include "replication/read/read_archive.h"
 #include "replication/read/read_item.h"
 #include "replication/read/read_node.h"

@@ -7,7 +7,7 @@
 #include "replication/apply/peer/apply_component.h"
 #include "replication/apply/refusal.h"
 #include "replication/apply/user/apply_address.h"
-#include "replication/raft/level.h"
+#include "replication/raft/level_past.h"
 #include "replication/read/read_identity.h"
 #include "replication/read/read_move.h"
 #include "replication/read/read_peer_room.h"

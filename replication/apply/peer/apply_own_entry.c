@@ -7,7 +7,7 @@
 #include "proto/rpc/rpc_message.h"
 #include "replication/apply/compliance/apply_wall.h"
 #include "replication/apply/user/apply_address.h"
-#include "replication/raft/level.h"
+#include "replication/raft/level_past.h"
 #include "replication/read/read_identity.h"
 #include "replication/read/read_object.h"
 #include "replication/read/read_peer.h"

@@ -14,7 +14,7 @@
 #include "replication/apply/peer/apply_peer_accounts.h"
 #include "replication/apply/peer/apply_room_mirror.h"
 #include "replication/apply/refusal.h"
-#include "replication/raft/level.h"
+#include "replication/raft/level_past.h"
 #include "replication/read/read_node.h"
 #include "replication/read/read_peer.h"
 

@@ -16,7 +16,7 @@
 #include "replication/apply/user/apply_names.h"
 #include "replication/apply/user/apply_rename.h"
 #include "replication/apply/user/apply_users.h"
-#include "replication/raft/level.h"
+#include "replication/raft/level_past.h"
 #include "replication/read/read_identity.h"
 #include "replication/read/read_peer.h"
 

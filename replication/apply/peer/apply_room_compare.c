@@ -4,7 +4,7 @@
 #include <openssl/sha.h>
 
 #include "proto/rpc/rpc_message.h"
-#include "replication/raft/level.h"
+#include "replication/raft/level_past.h"
 #include "replication/read/read.h"
 #include "replication/read/read_peer_room.h"
 #include "replication/read/read_room.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "replication/apply/peer/apply_room_entry.h"
 
-#include "replication/raft/level.h"
+#include "replication/raft/level_past.h"
 #include "replication/read/read_peer_room.h"
 
 /* Also sets a->key to the row's key. */

@@ -15,7 +15,7 @@
 #include "replication/apply/peer/apply_outbox.h"
 #include "replication/apply/peer/apply_room_compare.h"
 #include "replication/apply/refusal.h"
-#include "replication/raft/level.h"
+#include "replication/raft/level_past.h"
 #include "replication/read/read_peer_room.h"
 #include "replication/read/read_room.h"
 

@@ -18,7 +18,7 @@
 #include "replication/apply/peer/apply_room_host.h"
 #include "replication/apply/peer/apply_room_withdrawal.h"
 #include "replication/apply/refusal.h"
-#include "replication/raft/level.h"
+#include "replication/raft/level_past.h"
 #include "replication/read/read_peer.h"
 #include "replication/read/read_peer_room.h"
 

@@ -9,7 +9,7 @@
 #include "replication/apply/peer/apply_outbox.h"
 #include "replication/apply/peer/apply_room_compare.h"
 #include "replication/apply/user/apply_address.h"
-#include "replication/raft/level.h"
+#include "replication/raft/level_past.h"
 #include "replication/read/read_archive.h"
 #include "replication/read/read_peer.h"
 

@@ -7,7 +7,7 @@
 #include "replication/apply/peer/apply_homes.h"
 #include "replication/apply/peer/apply_outbox.h"
 #include "replication/apply/refusal.h"
-#include "replication/raft/level.h"
+#include "replication/raft/level_past.h"
 #include "replication/read/read_object.h"
 #include "replication/read/read_peer.h"
 

@@ -7,7 +7,7 @@
 #include "replication/apply/apply_event.h"
 #include "replication/apply/peer/apply_homes.h"
 #include "replication/apply/user/apply_team.h"
-#include "replication/raft/level.h"
+#include "replication/raft/level_past.h"
 #include "replication/read/read_account.h"
 
 enum {

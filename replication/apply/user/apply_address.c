@@ -4,7 +4,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/utf8.h"
 #include "replication/apply/chat/apply_history.h"
-#include "replication/raft/level.h"
+#include "replication/raft/level_past.h"
 #include "replication/read/read_identity.h"
 #include "replication/read/read_peer.h"
 

@@ -9,6 +9,7 @@
 #include "replication/apply/user/apply_account.h"
 #include "replication/apply/user/apply_pubsub.h"
 #include "replication/raft/level.h"
+#include "replication/raft/level_past.h"
 #include "replication/read/read_wall.h"
 
 /* ---- Rows ------------------------------------------------------------------------------- */

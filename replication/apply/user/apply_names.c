@@ -4,7 +4,7 @@
 #include "replication/apply/apply.h"
 #include "replication/apply/user/apply_contact_group.h"
 #include "replication/apply/user/roster_side.h"
-#include "replication/raft/level.h"
+#include "replication/raft/level_past.h"
 
 static void names_touch_items(struct apply *a, struct span contact)
 {

@@ -19,7 +19,7 @@
 #include "replication/apply/user/apply_pubsub.h"
 #include "replication/apply/user/apply_roster.h"
 #include "replication/apply/user/apply_token.h"
-#include "replication/raft/level.h"
+#include "replication/raft/level_past.h"
 
 enum { RENAME_FORWARD_S_MAX = 10 * 366 * 24 * 3600 };
 

@@ -16,7 +16,7 @@
 #include "replication/apply/user/apply_waiting.h"
 #include "replication/apply/user/roster_side.h"
 #include "replication/apply/user/roster_table.h"
-#include "replication/raft/level.h"
+#include "replication/raft/level_past.h"
 #include "replication/read/read_peer.h"
 #include "replication/read/read_roster.h"
 

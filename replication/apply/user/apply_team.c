@@ -13,7 +13,7 @@
 #include "replication/apply/removal/removal_table.h"
 #include "replication/apply/user/apply_contact_group.h"
 #include "replication/apply/user/apply_policy.h"
-#include "replication/raft/level.h"
+#include "replication/raft/level_past.h"
 #include "replication/read/read_contact_group.h"
 #include "replication/read/read_node.h"
 

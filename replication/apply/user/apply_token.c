@@ -5,7 +5,7 @@
 #include "replication/apply/apply.h"
 #include "replication/apply/apply_time.h"
 #include "replication/apply/user/apply_device_password.h"
-#include "replication/raft/level.h"
+#include "replication/raft/level_past.h"
 
 enum {
     TOKEN_TRIM_ROWS = 512,              /* rows per scan */

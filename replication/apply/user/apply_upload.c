@@ -10,7 +10,7 @@
 #include "replication/apply/compliance/apply_compliance.h"
 #include "replication/apply/peer/apply_component.h"
 #include "replication/apply/user/apply_address.h"
-#include "replication/raft/level.h"
+#include "replication/raft/level_past.h"
 #include "replication/read/read_expiry.h"
 
 enum { UPLOAD_TRIM_ROWS = 4 };

@@ -31,7 +31,7 @@
 #include "replication/apply/user/apply_team.h"
 #include "replication/apply/user/apply_token.h"
 #include "replication/apply/user/apply_upload.h"
-#include "replication/raft/level.h"
+#include "replication/raft/level_past.h"
 #include "replication/read/read_identity.h"
 #include "replication/read/read_move.h"
 #include "replication/read/read_object.h"

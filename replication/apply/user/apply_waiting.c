@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "replication/apply/user/apply_waiting.h"
 
-#include "replication/raft/level.h"
+#include "replication/raft/level_past.h"
 
 static uint32_t waiting_limit(struct span value)
 {

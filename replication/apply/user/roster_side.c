@@ -2,7 +2,7 @@
 #include "replication/apply/user/roster_side.h"
 
 #include "replication/apply/apply.h"
-#include "replication/raft/level.h"
+#include "replication/raft/level_past.h"
 #include "replication/read/read_cursor.h"
 #include "replication/read/read_roster.h"
 

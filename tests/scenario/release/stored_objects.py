@@ -44,6 +44,7 @@ def prepare_objects(node):
 def every_kind_of_object_is_kept():
     for release in ("0.2.0", "0.3.0", "0.4.0", "0.5.0"):
         with stored_by(release, prepare_objects) as (node, objects):
+            objects["user"] = objects.pop("enduser")  # its noun when they were saved
             expect_kept(objects, objects_of(node), release)
 
 

@@ -74,9 +74,9 @@ def objects_of(node):
                 listed = [answer] if int(answer["version"]) else []
             else:
                 listed = next(value for value in answer.values() if isinstance(value, list))
-            ignored = STATUS_FIELDS.get(kind["noun"], ())
-            found[kind["noun"]] = [{k: v for k, v in one.items() if k not in ignored}
-                                   for one in listed]
+            noun = kind["noun"].replace("enduser", "user")  # the noun of release 0.6.0
+            ignored = STATUS_FIELDS.get(noun, ())
+            found[noun] = [{k: v for k, v in one.items() if k not in ignored} for one in listed]
     return found
 
 

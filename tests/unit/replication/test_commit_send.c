@@ -7,7 +7,7 @@
 #include "base/util/err.h"
 #include "replication/commit_send.h"
 #include "replication/raft/command.h"
-#include "replication/raft/level.h"
+#include "replication/raft/level_past.h"
 #include "replication/read/read_node.h"
 #include "replication/replica.h"
 #include "tests/support/failing_reads.h"

@@ -3,7 +3,7 @@
 
 #include "cluster/ha/handover.h"
 #include "cluster/ha/node_view.h"
-#include "replication/raft/level.h"
+#include "replication/raft/level_past.h"
 #include "replication/replica.h"
 
 enum { NOW_MS = 10000 };

@@ -5,7 +5,7 @@
 
 #include "replication/apply/user/apply_roster.h"
 #include "replication/apply/user/roster_table.h"
-#include "replication/raft/level.h"
+#include "replication/raft/level_past.h"
 #include "tests/support/named_users.h"
 #include "tests/support/store.h"
 
