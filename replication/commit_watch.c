@@ -50,7 +50,8 @@ void commit_watch_note(struct commit_news *news, const Store__Command *command)
         return;
     }
     const Store__MessagePut *m = command->message_put;
-    const struct span from = apply_bare(span_text(m->from)), to = apply_bare(span_text(m->to));
+    const struct span from = address_bare_of(span_text(m->from)),
+                      to = address_bare_of(span_text(m->to));
     news->users[news->user_count++] = hashmap_hash(from);
     news->users[news->user_count++] = hashmap_hash(to);
     /* Rooms and components have no users in the interest table. */

@@ -20,6 +20,7 @@
 #include "cluster/services/object/object_store.h"
 #include "presenced/admin/v1/access.rpc.h"
 #include "proto/rpc/object/kinds_access.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/read/read_identity.h"
 #include "replication/read/read_node.h"
 
@@ -56,7 +57,7 @@ static void credential_set_owner(struct rpc_call *call, admin_credential *c)
 
 static admin_credential *credential_new(struct rpc_call *call, char *holder, char *role)
 {
-    admin_credential *c = object_value_new(&admin__admin_credential__descriptor, &call->arena);
+    admin_credential *c = RPC_MESSAGE_NEW(&call->arena, admin__admin_credential);
     c->holder = holder;
     c->role = role;
     c->created_us = wallclock_us();
@@ -233,7 +234,7 @@ static bool credential_page_add(struct credential_page *page, const admin_creden
         page->list.next_page_token = page->list.credentials[page->max - 1]->name;
         return false;
     }
-    admin_credential *c = object_value_new(from->base.descriptor, page->arena);
+    admin_credential *c = rpc_message_new(page->arena, from->base.descriptor);
     c->name = arena_text(page->arena, span_text(from->name));
     c->holder = arena_text(page->arena, span_text(from->holder));
     c->role = arena_text(page->arena, span_text(from->role));

@@ -17,6 +17,7 @@
 #include "presenced/admin/v1/second_factor.rpc.h"
 #include "proto/auth/totp.h"
 #include "proto/http/http_params.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/raft/command.h"
 #include "replication/read/read.h"
 #include "replication/replica.h"
@@ -230,9 +231,8 @@ static void factor_disable(struct rpc_call *call, const Admin__SecondFactorReque
 static void factor_list_add(struct rpc_call *call, Admin__SecondFactorList *list,
                             struct span user, const Store__UserRow *row)
 {
-    Admin__SecondFactor *one = arena_zeroed(&call->arena, sizeof(*one));
+    Admin__SecondFactor *one = RPC_MESSAGE_NEW(&call->arena, admin__second_factor);
 
-    admin__second_factor__init(one);
     one->user = arena_text(&call->arena, user);
     factor_describe(call, row, one);
     list->second_factors[list->n_second_factors++] = one;

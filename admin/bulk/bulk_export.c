@@ -7,6 +7,7 @@
 #include "cluster/services/directory/directory_user.h"
 #include "cluster/services/jobs/job_api.h"
 #include "cluster/services/object/object_rpc.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/read/read.h"
 
 enum { EXPORT_PAGE_SIZE = 256 * 1024, EXPORT_PAGE_USERS = 1000 };
@@ -179,7 +180,7 @@ static void export_answer(struct rpc_call *call, const ProtobufCMessageDescripto
     }
     const int rc =
         fill(&page, span_text(object_value_text(call->request, "page_token", 0, NULL)));
-    void *answer = object_value_new(type, &call->arena);
+    void *answer = rpc_message_new(&call->arena, type);
     *(char **)object_value_at(answer, "csv") = arena_text(&call->arena, strbuf_span(&page.csv));
     *(uint32_t *)object_value_at(answer, "rows") = page.row_count;
     *(char **)object_value_at(answer, "next_page_token") =

@@ -10,6 +10,7 @@
 #include "cluster/services/jobs/job_api.h"
 #include "proto/rpc/object/kinds_directory.h"
 #include "proto/rpc/object/object_value.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/read/read.h"
 #include "replication/read/read_node.h"
 
@@ -173,7 +174,7 @@ struct rebalance_homes {
 
 static void rebalance_add_home(struct rebalance_homes *list, uint64_t id, const char *name)
 {
-    rebalance_count *home = object_value_new(&admin__rebalance_count__descriptor, list->arena);
+    rebalance_count *home = RPC_MESSAGE_NEW(list->arena, admin__rebalance_count);
 
     home->node_id = id;
     home->node = arena_text(list->arena, span_text(name));

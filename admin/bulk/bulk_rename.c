@@ -108,14 +108,12 @@ void bulk_rename_submit(struct rpc_call *call, const Admin__BulkRowsRequest *req
 /* The user's address after the conversion; NULL: there is none. */
 static const char *convert_address(struct job_run *run, const Admin__EndUser *user)
 {
-    CLEANUP(strbuf_done) struct strbuf text = {0};
     const Admin__ConvertAddressesRequest *request = run->job->checkpoint->convert;
 
     if (!request->scheme[0]) {
-        strbuf_printf(&text, "%.*s@%s",
-                      SPAN_ARG(directory_user_local_part(span_text(user->address))),
-                      request->to_domain);
-        return arena_text(&run->scratch, strbuf_span(&text));
+        return arena_printf(&run->scratch, "%.*s@%s",
+                            SPAN_ARG(directory_user_local_part(span_text(user->address))),
+                            request->to_domain);
     }
     const bool is_uri = strcmp(request->scheme, "directory-uri") == 0;
     if (is_uri && !user->directory_uri[0])

@@ -14,6 +14,7 @@
 #include "cluster/services/core/services_propose.h"
 #include "presenced/admin/v1/wall.rpc.h"
 #include "proto/auth/address.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/apply/refusal.h"
 #include "replication/raft/command.h"
 #include "replication/read/read.h"
@@ -30,10 +31,9 @@ static Admin__Wall *walls_describe(const struct statedb_view *view,
                                    const Store__WallTableRow *table,
                                    const Store__WallSlot *slot, struct arena *arena)
 {
-    Admin__Wall *wall = arena_zeroed(arena, sizeof(*wall));
+    Admin__Wall *wall = RPC_MESSAGE_NEW(arena, admin__wall);
     const Store__PeerRow *peer = slot->peer ? read_peer(view, slot->peer, arena) : NULL;
 
-    admin__wall__init(wall);
     wall->name = slot->wall->name;
     wall->team = slot->wall->team;
     wall->other_team = slot->wall->other_team;
@@ -125,13 +125,12 @@ static bool walls_take_domains(struct rpc_call *call, const Admin__AddWallReques
 /* Returns NULL after failing the call. */
 static Store__Wall *walls_take(struct rpc_call *call, const Admin__AddWallRequest *request)
 {
-    Store__Wall *wall = arena_zeroed(&call->arena, sizeof(*wall));
+    Store__Wall *wall = RPC_MESSAGE_NEW(&call->arena, store__wall);
 
     if (!services_context_has_users(call))
         return NULL;
     const struct statedb_view *view = services_context_view(call);
     const bool has_first = walls_has_team(view, request->team);
-    store__wall__init(wall);
     wall->name = request->name;
     wall->team = request->team;
     wall->other_team = request->other_team;

@@ -7,6 +7,7 @@
 #include "proto/auth/address.h"
 #include "proto/auth/upload_slot.h"
 #include "proto/http/http_params.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/read/read_archive.h"
 #include "replication/read/read_compliance.h"
 
@@ -24,7 +25,7 @@ static void message_take_files(const Store__ComplianceRow *row, struct arena *ar
     for (; m->n_files < row->n_files; m->n_files++) {
         const Store__ComplianceFile *from = row->files[m->n_files];
         recorded_file *file = m->files[m->n_files] =
-            object_value_new(&admin__recorded_file__descriptor, arena);
+            RPC_MESSAGE_NEW(arena, admin__recorded_file);
         file->id = from->id;
         file->name = from->name;
         file->size = from->size;
@@ -104,8 +105,7 @@ static recorded_file *message_file(recorded_message *m, struct span id, struct a
     for (size_t i = 0; i < m->n_files; i++)
         if (span_is(id, m->files[i]->id))
             return m->files[i];
-    recorded_file *file = m->files[m->n_files++] =
-        object_value_new(&admin__recorded_file__descriptor, arena);
+    recorded_file *file = m->files[m->n_files++] = RPC_MESSAGE_NEW(arena, admin__recorded_file);
     file->id = arena_text(arena, id);
     return file;
 }

@@ -32,15 +32,11 @@ struct mail_draft {
     struct span sorted[MAIL_PARTIES_MAX]; /* their addresses */
 };
 
-static struct span mail_bare(const char *address)
-{
-    return address_bare_of(span_text(address));
-}
-
 /* Private messages in a room are a conversation of their two parties. */
 static struct mail_conversation mail_conversation_of(const recorded_message *m)
 {
-    const struct span from = mail_bare(m->from), to = mail_bare(m->to);
+    const struct span from = address_bare_of(span_text(m->from)),
+                      to = address_bare_of(span_text(m->to));
 
     if (compliance_query_is_transfer(m))
         return (struct mail_conversation){"File transfers of",
@@ -138,17 +134,17 @@ static void mail_prepare(const struct export_mail *mail, struct mail_draft *d,
         if (rc == 0)
             continue;
         const bool is_room = m->room[0] && strcmp(m->type, "groupchat") == 0;
-        mail_note_party(mail, d, mail_bare(m->from), m->position);
+        mail_note_party(mail, d, address_bare_of(span_text(m->from)), m->position);
         mail_note_party(mail, d,
-                        mail_bare(is_room    ? m->room
-                                  : m->to[0] ? m->to
-                                             : m->from),
+                        address_bare_of(span_text(is_room    ? m->room
+                                                  : m->to[0] ? m->to
+                                                             : m->from)),
                         m->position);
         d->first = d->first ? d->first : m;
         if (!is_room)
             return;
         for (size_t k = 0; k < m->n_recipients; k++)
-            mail_note_party(mail, d, mail_bare(m->recipients[k]), m->position);
+            mail_note_party(mail, d, address_bare_of(span_text(m->recipients[k])), m->position);
     }
 }
 

@@ -5,13 +5,13 @@
 #include <stdlib.h>
 
 #include "base/sys/monoclock.h"
-#include "base/util/cleanup.h"
 #include "base/util/decimal.h"
 #include "base/util/utc_time.h"
 #include "base/util/utf8.h"
 #include "cluster/services/config/cluster_settings.h"
 #include "proto/auth/upload_slot.h"
 #include "proto/rpc/object/object_value.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/apply/chat/apply_file.h"
 #include "replication/read/read.h"
 #include "replication/read/read_archive.h"
@@ -72,7 +72,7 @@ static const char *list_state(const struct statedb_view *view, const Store__Uplo
 Admin__SharedFile *file_list_describe(const struct statedb_view *view, struct span id,
                                       struct arena *arena)
 {
-    Admin__SharedFile *file = object_value_new(&admin__shared_file__descriptor, arena);
+    Admin__SharedFile *file = RPC_MESSAGE_NEW(arena, admin__shared_file);
     READ_OWNED Store__UploadRow *row = NULL;
     READ_OWNED Store__MessageRow *m = NULL;
 
@@ -106,10 +106,7 @@ bool file_list_take_token(struct file_list_query *query, const char *token)
 
 static char *list_token(uint64_t before, uint64_t before_us, struct arena *arena)
 {
-    CLEANUP(strbuf_done) struct strbuf text = {0};
-
-    strbuf_printf(&text, "%" PRIu64 ".%" PRIu64, before, before_us);
-    return arena_text(arena, strbuf_span(&text));
+    return arena_printf(arena, "%" PRIu64 ".%" PRIu64, before, before_us);
 }
 
 struct list_entry {

@@ -4,6 +4,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/hashmap.h"
 #include "proto/auth/address.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/read/read_room.h"
 #include "replication/read/read_roster.h"
 #include "replication/read/read_team.h"
@@ -101,8 +102,7 @@ static void preview_add_contact(struct preview *p, struct span contact)
     effect->contact_count++;
     if (effect->n_contacts == WALL_PREVIEW_LISTED_MAX)
         return;
-    Admin__WalledContact *found = arena_zeroed(p->arena, sizeof(*found));
-    admin__walled_contact__init(found);
+    Admin__WalledContact *found = RPC_MESSAGE_NEW(p->arena, admin__walled_contact);
     found->user = arena_text(p->arena, p->user);
     found->contact = arena_text(p->arena, contact);
     effect->contacts[effect->n_contacts++] = found;
@@ -191,8 +191,7 @@ static void preview_room(struct preview *p, struct span name, const Store__RoomR
         return;
     const enum preview_place staying = preview_place_of_room(p, name, row);
     const bool is_second = staying == PREVIEW_SECOND;
-    Admin__WalledRoom *found = arena_zeroed(p->arena, sizeof(*found));
-    admin__walled_room__init(found);
+    Admin__WalledRoom *found = RPC_MESSAGE_NEW(p->arena, admin__walled_room);
     found->room = arena_text(p->arena, name);
     if (staying != PREVIEW_NEITHER)
         found->staying = wall_preview_side_text(

@@ -28,13 +28,12 @@ struct contact_test {
 __attribute__((format(printf, 2, 3))) static void contact_refuse(struct contact_test *t,
                                                                  const char *format, ...)
 {
-    CLEANUP(strbuf_done) struct strbuf text = {0};
     va_list arguments;
 
     va_start(arguments, format);
-    strbuf_vprintf(&text, format, arguments);
+    t->answer.reasons[t->answer.n_reasons++] =
+        arena_vprintf(&t->call->arena, format, arguments);
     va_end(arguments);
-    t->answer.reasons[t->answer.n_reasons++] = arena_text(&t->call->arena, strbuf_span(&text));
 }
 
 /* A user's address, or one that is outside or a room's. On error, fails the call. */
@@ -134,12 +133,10 @@ static const Store__PeerRow *contact_room_host(struct contact_test *t,
 /* Only a room's host knows its side, its bans and its members. */
 static void contact_refer_to_host(struct contact_test *t, const Store__PeerRow *host)
 {
-    CLEANUP(strbuf_done) struct strbuf text = {0};
-
-    strbuf_printf(
-        &text, "the peer %s hosts the room and decides; run there: presencectl wall test %s %s",
+    t->answer.notice = arena_printf(
+        &t->call->arena,
+        "the peer %s hosts the room and decides; run there: presencectl wall test %s %s",
         host->name, t->answer.from, t->answer.to);
-    t->answer.notice = arena_text(&t->call->arena, strbuf_span(&text));
 }
 
 void wall_test_answer(struct rpc_call *call, const Admin__TestContactRequest *request)

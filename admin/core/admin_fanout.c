@@ -173,8 +173,7 @@ size_t admin_fanout_silent(struct rpc_call *call, struct admin_fanout_answers an
     for (size_t i = 0; i < answers.count; i++) {
         if (answers.nodes[i].response)
             continue;
-        Admin__SilentNode *node = arena_zeroed(&call->arena, sizeof(*node));
-        admin__silent_node__init(node);
+        Admin__SilentNode *node = RPC_MESSAGE_NEW(&call->arena, admin__silent_node);
         node->node = UNCONST(answers.nodes[i].node);
         node->reason = UNCONST(answers.nodes[i].why);
         (*ret_nodes)[count++] = node;

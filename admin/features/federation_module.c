@@ -15,6 +15,7 @@
 #include "cluster/services/directory/directory_domain.h"
 #include "cluster/services/object/object_rpc.h"
 #include "presenced/admin/v1/federation.rpc.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/read/read_peer.h"
 #include "replication/read/read_room.h"
 #include "replication/read/routing.h"
@@ -34,9 +35,8 @@ static int federation_compare_routes(const void *left, const void *right)
 static Admin__FederationStream *federation_describe(const Store__FederationRoute *route,
                                                     struct arena *arena)
 {
-    Admin__FederationStream *s = arena_zeroed(arena, sizeof(*s));
+    Admin__FederationStream *s = RPC_MESSAGE_NEW(arena, admin__federation_stream);
 
-    admin__federation_stream__init(s);
     s->remote_domain = route->remote_domain;
     s->local_domain = route->local_domain;
     s->state = arena_text(arena, span_text(route->authentication[0] ? "up"

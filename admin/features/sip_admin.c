@@ -8,6 +8,7 @@
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/directory/directory_account.h"
 #include "presenced/admin/v1/sip.rpc.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/read/read.h"
 #include "replication/replica.h"
 
@@ -64,9 +65,8 @@ static Admin__SipRecord *sip_admin_record(struct rpc_call *call,
                                           const struct sip_admin_row *row)
 {
     struct arena *arena = &call->arena;
-    Admin__SipRecord *record = arena_zeroed(arena, sizeof(*record));
+    Admin__SipRecord *record = RPC_MESSAGE_NEW(arena, admin__sip_record);
     READ_OWNED Store__NodeRow *node = NULL;
-    admin__sip_record__init(record);
     record->user = arena_text(arena, row->user);
     record->expires_seconds = row->expires_s;
     record->source = arena_text(arena, row->source);

@@ -18,17 +18,17 @@ typedef Grpc__Reflection__V1__ServerReflectionResponse reflection_response;
 
 static void grpc_reflection_list(reflection_response *answer, struct arena *arena)
 {
-    Grpc__Reflection__V1__ListServiceResponse *list = arena_zeroed(arena, sizeof(*list));
+    Grpc__Reflection__V1__ListServiceResponse *list =
+        RPC_MESSAGE_NEW(arena, grpc__reflection__v1__list_service_response);
     struct span last = SPAN_NONE;
-    grpc__reflection__v1__list_service_response__init(list);
     list->service = arena_zeroed(arena, rpc_api.route_count * sizeof(void *));
     for (size_t i = 0; i < rpc_api.route_count; i++) { /* a service's routes are adjacent */
         const struct span method = span_text(rpc_api.routes[i].method + 1);
         const struct span name = span_first(method, span_index(method, '/'));
         if (span_equal(name, last))
             continue;
-        Grpc__Reflection__V1__ServiceResponse *service = arena_zeroed(arena, sizeof(*service));
-        grpc__reflection__v1__service_response__init(service);
+        Grpc__Reflection__V1__ServiceResponse *service =
+            RPC_MESSAGE_NEW(arena, grpc__reflection__v1__service_response);
         service->name = arena_text(arena, last = name);
         list->service[list->n_service++] = service;
     }
@@ -40,8 +40,8 @@ static void grpc_reflection_list(reflection_response *answer, struct arena *aren
 static void grpc_reflection_file(reflection_response *answer, size_t file, uint64_t *sent,
                                  struct arena *arena)
 {
-    Grpc__Reflection__V1__FileDescriptorResponse *files = arena_zeroed(arena, sizeof(*files));
-    grpc__reflection__v1__file_descriptor_response__init(files);
+    Grpc__Reflection__V1__FileDescriptorResponse *files =
+        RPC_MESSAGE_NEW(arena, grpc__reflection__v1__file_descriptor_response);
     files->file_descriptor_proto =
         arena_zeroed(arena, rpc_api.file_count * sizeof(ProtobufCBinaryData));
     for (size_t k = 0; k < rpc_api.file_count; k++) {

@@ -10,6 +10,7 @@
 #include "cluster/services/core/services_context.h"
 #include "presenced/admin/v1/admin.rpc.h"
 #include "proto/rpc/check_family.h"
+#include "proto/rpc/rpc_message.h"
 
 enum { CHECK_DEADLINE_MS = 45000 }; /* a node may wait for several servers in turn */
 
@@ -28,7 +29,7 @@ static Admin__Finding *check_silent(struct rpc_call *call,
                                     const struct admin_fanout_answer *node)
 {
     CLEANUP(strbuf_done) struct strbuf seen = {0}, fix = {0};
-    Admin__Finding *finding = arena_zeroed(&call->arena, sizeof(*finding));
+    Admin__Finding *finding = RPC_MESSAGE_NEW(&call->arena, admin__finding);
     const bool is_old = node->outcome == ADMIN_FANOUT_TOO_OLD;
 
     strbuf_printf(&seen, "%s was not checked: %s", node->node, node->why);
@@ -36,7 +37,6 @@ static Admin__Finding *check_silent(struct rpc_call *call,
                   is_old ? "until %s is upgraded, run presencectl check on it"
                          : "see whether %s is running: presencectl cluster status",
                   node->node);
-    admin__finding__init(finding);
     finding->id = arena_text(&call->arena, SPAN("node.answers"));
     finding->family = arena_text(&call->arena, SPAN("node"));
     finding->state = is_old ? CHECK_REPORT_WARN : CHECK_REPORT_FAIL;

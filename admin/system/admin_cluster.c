@@ -13,6 +13,7 @@
 #include "cluster/services/directory/directory_account.h"
 #include "presenced/admin/v1/admin.rpc.h"
 #include "proto/auth/address.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/raft/command.h"
 #include "replication/replica.h"
 
@@ -67,8 +68,7 @@ static Store__NodeData *cluster_first_node(struct rpc_call *call)
     const struct services_context *services = services_context_of(call);
     const char **addresses =
         arena_zeroed(&call->arena, NODE_CONFIG_ADDRESSES_MAX * sizeof(*addresses));
-    Store__NodeData *data = arena_zeroed(&call->arena, sizeof(*data));
-    store__node_data__init(data);
+    Store__NodeData *data = RPC_MESSAGE_NEW(&call->arena, store__node_data);
     data->n_addresses = node_config_link_addresses(services->node, addresses);
     data->addresses = UNCONST(addresses);
     data->port = services->cluster ? cluster_port(services->cluster)
@@ -81,12 +81,10 @@ const Store__Command *admin_cluster_founding(struct rpc_call *call, const uint8_
                                              const char *domain)
 {
     const struct services_context *services = services_context_of(call);
-    Store__ClusterInit *body = arena_zeroed(&call->arena, sizeof(*body));
-    Store__Command *command = arena_zeroed(&call->arena, sizeof(*command));
+    Store__ClusterInit *body = RPC_MESSAGE_NEW(&call->arena, store__cluster_init);
+    Store__Command *command = RPC_MESSAGE_NEW(&call->arena, store__command);
     struct replica_status status;
     replica_status(services->replica, &status);
-    store__cluster_init__init(body);
-    store__command__init(command);
     body->cluster_id =
         (ProtobufCBinaryData){.len = ADMIN_CLUSTER_ID_SIZE, .data = UNCONST(cluster_id)};
     body->domain = UNCONST(domain);

@@ -9,6 +9,7 @@
 #include "cluster/services/directory/directory_account.h"
 #include "cluster/services/directory/directory_domain.h"
 #include "proto/auth/address.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/apply/peer/apply_component.h"
 #include "replication/raft/command.h"
 #include "replication/read/read.h"
@@ -27,8 +28,7 @@ bool admin_component_is(const char *name)
 
 static Admin__Setting *component_make(struct rpc_call *call, struct span name)
 {
-    Admin__Setting *setting = arena_zeroed(&call->arena, sizeof(*setting));
-    admin__setting__init(setting);
+    Admin__Setting *setting = RPC_MESSAGE_NEW(&call->arena, admin__setting);
     setting->name = arena_text(&call->arena, name);
     setting->current_name = setting->name;
     setting->value = UNCONST(COMPONENT_MASK);

@@ -18,6 +18,7 @@
 #include "presenced/admin/v1/admin.rpc.h"
 #include "proto/rpc/object/kinds_telephony.h"
 #include "proto/rpc/object/object_rules.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/read/read.h"
 #include "replication/read/read_node.h"
 #include "replication/read/read_room.h"
@@ -55,8 +56,7 @@ static void dns_add(struct dns_list *list, const char *type, const struct strbuf
 {
     if (list->count == DNS_RECORDS_MAX)
         return;
-    Admin__DnsRecord *record = arena_zeroed(&list->call->arena, sizeof(*record));
-    admin__dns_record__init(record);
+    Admin__DnsRecord *record = RPC_MESSAGE_NEW(&list->call->arena, admin__dns_record);
     record->name = dns_text(list, name);
     record->type = UNCONST(type);
     record->value = dns_text(list, value);

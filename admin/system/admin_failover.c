@@ -13,6 +13,7 @@
 #include "cluster/services/core/services_propose.h"
 #include "cluster/services/core/services_wait.h"
 #include "presenced/admin/v1/admin.rpc.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/apply/apply_group.h"
 #include "replication/raft/command.h"
 #include "replication/read/read.h"
@@ -215,8 +216,7 @@ static bool event_list_add(struct event_listing *list, const Store__NodeEventRow
 {
     if (list->name[0] && strcmp(list->name, row->node_name) != 0)
         return true;
-    Admin__NodeEvent *event = arena_zeroed(&list->call->arena, sizeof(*event));
-    admin__node_event__init(event);
+    Admin__NodeEvent *event = RPC_MESSAGE_NEW(&list->call->arena, admin__node_event);
     event->time_us = row->stamp_us;
     event->node = rpc_call_text(list->call, row->node_name);
     event->from =

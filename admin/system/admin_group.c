@@ -12,6 +12,7 @@
 #include "cluster/services/core/services_propose.h"
 #include "presenced/admin/v1/admin.rpc.h"
 #include "proto/rpc/rpc_call.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/apply/apply_group.h"
 #include "replication/apply/refusal.h"
 #include "replication/raft/command.h"
@@ -29,8 +30,7 @@ static Admin__Group *group_describe(struct rpc_call *call, const Store__GroupRow
 {
     CLEANUP(cluster_nodes_release)
     struct cluster_nodes *all = cluster_nodes(services_context_of(call)->cluster);
-    Admin__Group *group = arena_zeroed(&call->arena, sizeof(*group));
-    admin__group__init(group);
+    Admin__Group *group = RPC_MESSAGE_NEW(&call->arena, admin__group);
     group->name = rpc_call_text(call, row->name);
     (void)read_version(services_context_view(call), STORE__PRECONDITION__KIND__GROUP, row->name,
                        &group->version);
@@ -42,8 +42,7 @@ static Admin__Group *group_describe(struct rpc_call *call, const Store__GroupRow
         READ_OWNED Store__NodeRow *node = NULL;
         if (read_node(services_context_view(call), row->node_ids[i], &node) != 1)
             continue;
-        Admin__GroupNode *item = arena_zeroed(&call->arena, sizeof(*item));
-        admin__group_node__init(item);
+        Admin__GroupNode *item = RPC_MESSAGE_NEW(&call->arena, admin__group_node);
         item->name = rpc_call_text(call, node->name);
         const struct cluster_node *observed = observed_state_find(all, node->node_id);
         item->state = rpc_call_text(

@@ -27,6 +27,7 @@
 #include "cluster/services/core/services_wait.h"
 #include "cluster/services/directory/directory_account.h"
 #include "presenced/admin/v1/admin.rpc.h"
+#include "proto/rpc/rpc_message.h"
 #include "proto/rpc/rpc_notice.h"
 #include "replication/apply/refusal.h"
 #include "replication/raft/command.h"
@@ -270,8 +271,7 @@ static bool node_list_add(struct node_list *list, const Store__NodeRow *row)
 {
     if (row->is_removed)
         return true;
-    Admin__Node *node = arena_zeroed(list->arena, sizeof(*node));
-    admin__node__init(node);
+    Admin__Node *node = RPC_MESSAGE_NEW(list->arena, admin__node);
     node->node_id = row->node_id;
     node->name = node_list_copy(list, row->name);
     node->role = UNCONST(row->role == STORE__NODE_ROLE__NODE_WITNESS ? "witness" : "full");

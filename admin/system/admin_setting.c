@@ -22,6 +22,7 @@
 #include "proto/config/setting_history.h"
 #include "proto/http/icap.h"
 #include "proto/http/url_place.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/raft/command.h"
 #include "replication/read/read.h"
 #include "replication/read/read_cursor.h"
@@ -53,8 +54,7 @@ static Admin__Setting *setting_make(struct rpc_call *call, const struct settings
     const char *stored_name = setting_history_stored_name(key->name);
     READ_OWNED Store__SettingRow *row = NULL;
     CLEANUP(strbuf_done) struct strbuf text = {0};
-    Admin__Setting *setting = arena_zeroed(&call->arena, sizeof(*setting));
-    admin__setting__init(setting);
+    Admin__Setting *setting = RPC_MESSAGE_NEW(&call->arena, admin__setting);
     setting->name = setting->current_name = UNCONST(key->name);
     setting->is_secret = key->is_secret;
     setting->standard = UNCONST(key->standard);

@@ -17,6 +17,7 @@
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/core/services_context.h"
 #include "presenced/admin/v1/admin.rpc.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/raft/command.h"
 #include "replication/raft/level.h"
 #include "replication/read/read.h"
@@ -260,8 +261,7 @@ static Admin__SnapshotProgress *status_snapshot(struct arena *arena,
     const struct cluster_snapshot *from = &node->report.snapshot;
     if (!from->is_active || node->silent_ms > CLUSTER_HEALTH_SILENT_MS)
         return NULL;
-    Admin__SnapshotProgress *progress = arena_zeroed(arena, sizeof(*progress));
-    admin__snapshot_progress__init(progress);
+    Admin__SnapshotProgress *progress = RPC_MESSAGE_NEW(arena, admin__snapshot_progress);
     progress->size = from->size;
     progress->received = from->received;
     progress->remaining_seconds = from->remaining_s;
@@ -320,8 +320,7 @@ static void status_fill_words(struct arena *arena, const struct cluster_health *
     answer->hint = status_text(health->worst.hint);
     answer->notes = arena_zeroed(arena, (health->note_count + 1) * sizeof(void *));
     for (size_t i = 0; i < health->note_count; i++) {
-        Admin__ClusterNote *note = arena_zeroed(arena, sizeof(*note));
-        admin__cluster_note__init(note);
+        Admin__ClusterNote *note = RPC_MESSAGE_NEW(arena, admin__cluster_note);
         note->text = status_text(health->notes[i].text);
         note->hint = status_text(health->notes[i].hint);
         answer->notes[answer->n_notes++] = note;
@@ -344,8 +343,7 @@ Admin__ClusterNote *admin_status_deferral(const struct services_context *service
         return NULL;
     strbuf_add_text(
         &text, ": every node can go back, and the features of the new command level are off");
-    Admin__ClusterNote *note = arena_zeroed(arena, sizeof(*note));
-    admin__cluster_note__init(note);
+    Admin__ClusterNote *note = RPC_MESSAGE_NEW(arena, admin__cluster_note);
     note->text = arena_text(arena, strbuf_span(&text));
     note->hint = status_text(
         "to finish, remove defer_upgrade from their node files, and restart them in turn");
@@ -370,8 +368,7 @@ Admin__ClusterStatus *admin_status_describe(const struct services_context *servi
     answer.now_us = wallclock_us();
     answer.nodes = arena_zeroed(arena, all.count * sizeof(void *));
     for (size_t i = 0; i < all.count; i++) {
-        Admin__NodeStatus *node = arena_zeroed(arena, sizeof(*node));
-        admin__node_status__init(node);
+        Admin__NodeStatus *node = RPC_MESSAGE_NEW(arena, admin__node_status);
         status_fill_node(&all.nodes[i], &health->nodes[i], all.leader_id, answer.now_us, node);
         node->snapshot = status_snapshot(arena, &all.nodes[i]);
         if (!all.is_initialised && !all.is_joined)

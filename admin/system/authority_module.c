@@ -10,6 +10,7 @@
 #include "cluster/services/core/services_propose.h"
 #include "cluster/services/peering/peer_info.h"
 #include "presenced/admin/v1/authority.rpc.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/raft/command.h"
 #include "replication/read/read_node.h"
 #include "replication/read/read_peer.h"
@@ -31,9 +32,8 @@ static Admin__Authority *authority_new(const char *name, const char *certificate
                                        const char *state, struct arena *arena)
 {
     uint8_t fingerprint[CLUSTER_CA_FINGERPRINT_SIZE] = {0};
-    Admin__Authority *ca = arena_zeroed(arena, sizeof(*ca));
+    Admin__Authority *ca = RPC_MESSAGE_NEW(arena, admin__authority);
 
-    admin__authority__init(ca);
     ca->name = UNCONST(name);
     ca->state = UNCONST(state);
     (void)cluster_ca_fingerprint(span_text(certificate), fingerprint);

@@ -11,6 +11,7 @@
 #include "base/util/mem.h"
 #include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/core/services_context.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/replica.h"
 
 enum {
@@ -43,9 +44,8 @@ static struct capacity *alarm_assess(const struct services_context *services,
 
 static Admin__Capacity *alarm_usage(struct capacity_usage usage, struct arena *arena)
 {
-    Admin__Capacity *message = arena_zeroed(arena, sizeof(*message));
+    Admin__Capacity *message = RPC_MESSAGE_NEW(arena, admin__capacity);
 
-    admin__capacity__init(message);
     message->used = usage.used;
     message->total = usage.total;
     return message;
@@ -62,8 +62,7 @@ void capacity_alarm_describe(const struct services_context *services,
         status->nodes[i]->capacity = alarm_usage(c->nodes[i], arena);
     status->capacity_alarms = arena_zeroed(arena, c->alarm_count * sizeof(void *));
     for (size_t i = 0; i < c->alarm_count; i++) {
-        Admin__ClusterNote *note = arena_zeroed(arena, sizeof(*note));
-        admin__cluster_note__init(note);
+        Admin__ClusterNote *note = RPC_MESSAGE_NEW(arena, admin__cluster_note);
         note->text = c->alarms[i].word.text;
         note->hint = c->alarms[i].word.hint;
         status->capacity_alarms[status->n_capacity_alarms++] = note;

@@ -15,6 +15,7 @@
 #include "cluster/services/config/node_keys.h"
 #include "cluster/services/core/services_context.h"
 #include "presenced/admin/v1/diag.rpc.h"
+#include "proto/rpc/rpc_message.h"
 
 enum {
     DIAG_LINES_DEFAULT = 200,
@@ -123,8 +124,7 @@ static void diag_add_line(const struct log_ring_line *from, void *arg)
     if (from->level < d->level || !strcasestr(from->text, request->text) ||
         (request->until_us && from->wall_us > request->until_us))
         return;
-    Admin__LogLine *line = arena_zeroed(&d->call->arena, sizeof(*line));
-    admin__log_line__init(line);
+    Admin__LogLine *line = RPC_MESSAGE_NEW(&d->call->arena, admin__log_line);
     line->time_us = from->wall_us;
     line->node = diag_node_name(d->call);
     line->level = UNCONST(log_level_name(from->level));
@@ -192,11 +192,10 @@ static void diag_list_logs(struct rpc_call *call, const Admin__ListLogsRequest *
 static Admin__NodeDiagnostics *diag_describe_self(struct rpc_call *call)
 {
     CLEANUP(strbuf_done) struct strbuf file = {0}, metrics = {0};
-    Admin__NodeDiagnostics *self = arena_zeroed(&call->arena, sizeof(*self));
+    Admin__NodeDiagnostics *self = RPC_MESSAGE_NEW(&call->arena, admin__node_diagnostics);
 
     node_keys_print(services_context_of(call)->node, &file);
     metric_render(&metrics, false);
-    admin__node_diagnostics__init(self);
     self->node = diag_node_name(call);
     self->node_file = arena_text(&call->arena, strbuf_span(&file));
     utf8_repair(self->node_file);

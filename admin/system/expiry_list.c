@@ -23,6 +23,7 @@
 #include "proto/rpc/object/kinds_access.h"
 #include "proto/rpc/object/kinds_sso.h"
 #include "proto/rpc/object/object_value.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/read/read_node.h"
 #include "replication/read/read_peer.h"
 #include "replication/replica.h"
@@ -110,8 +111,7 @@ void expiry_list_append(struct expiry_list *list, Admin__Expiry *item)
 static Admin__Expiry *expiry_add(struct expiry_list *list, enum expiry_kind kind,
                                  const char *name, int64_t from_s, int64_t until_s)
 {
-    Admin__Expiry *item = arena_zeroed(list->arena, sizeof(*item));
-    admin__expiry__init(item);
+    Admin__Expiry *item = RPC_MESSAGE_NEW(list->arena, admin__expiry);
     item->kind = UNCONST(expiry_kinds[kind].name);
     item->name = arena_text(list->arena, span_text(name));
     utf8_repair(item->name);

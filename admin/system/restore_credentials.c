@@ -14,6 +14,7 @@
 #include "proto/rpc/object/kinds_push.h"
 #include "proto/rpc/object/kinds_telephony.h"
 #include "proto/rpc/object/object_value.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/read/read.h"
 #include "replication/read/read_peer.h"
 #include "replication/replica.h"
@@ -210,7 +211,7 @@ int restore_credentials_list(const struct services_context *services, struct are
     report->credentials = arena_zeroed(arena, RESTORED_KINDS * sizeof(void *));
     for (size_t i = 0; i < RESTORED_KINDS; i++) {
         const struct restored_kind *kind = &restored_kinds[i];
-        list.entry = object_value_new(&admin__restore_credentials__descriptor, arena);
+        list.entry = RPC_MESSAGE_NEW(arena, admin__restore_credentials);
         list.entry->kind = arena_text(arena, span_text(kind->kind));
         list.entry->title = arena_text(arena, span_text(kind->title));
         list.entry->revoke = arena_text(arena, span_text(kind->revoke));

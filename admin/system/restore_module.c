@@ -16,6 +16,7 @@
 #include "cluster/services/restore/restore_watch.h"
 #include "presenced/admin/v1/restore.rpc.h"
 #include "proto/rpc/object/kinds_access.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/replica.h"
 
 /* ---- Methods ---------------------------------------------------------------------------- */
@@ -103,7 +104,7 @@ void restore_module_describe(const struct services_context *services, struct are
         return;
     const Admin__RestoreReport *report = restore_report_make(view, record, arena);
     Admin__ClusterNote **notes = arena_zeroed(arena, (status->n_notes + 1) * sizeof(void *));
-    notes[0] = object_value_new(&admin__cluster_note__descriptor, arena);
+    notes[0] = RPC_MESSAGE_NEW(arena, admin__cluster_note);
     notes[0]->text = report->text;
     notes[0]->hint = report->hint;
     for (size_t i = 0; i < status->n_notes; i++)

@@ -14,6 +14,7 @@
 #include "cluster/services/core/services_task.h"
 #include "cluster/transfer/file_scrub.h"
 #include "presenced/admin/v1/diag.rpc.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/replica.h"
 #include "replication/replica_repair.h"
 #include "replication/state/scrub.h"
@@ -53,11 +54,10 @@ void scrub_module_check(struct check_report *report)
 
 static Admin__Scrub *scrub_describe(struct rpc_call *call, const struct scrub_service *s)
 {
-    Admin__Scrub *own = arena_zeroed(&call->arena, sizeof(*own));
+    Admin__Scrub *own = RPC_MESSAGE_NEW(&call->arena, admin__scrub);
     struct replica_repair_status damage;
     const bool is_due = s->is_asked || s->is_starting;
     replica_repair_status(s->services->replica, &damage);
-    admin__scrub__init(own);
     own->node = UNCONST(s->services->node->name);
     own->is_running = is_due || s->status.is_running;
     own->size = s->status.size;

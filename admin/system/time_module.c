@@ -7,7 +7,6 @@
 #include "base/sys/log.h"
 #include "base/sys/metric.h"
 #include "base/sys/monoclock.h"
-#include "base/util/cleanup.h"
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/core/services_propose.h"
@@ -72,14 +71,13 @@ static const char *time_sentence(struct arena *arena, const char *before, int64_
         int64_t seconds;
         const char *name;
     } units[] = {{86400, "days"}, {3600, "hours"}, {60, "minutes"}, {1, "s"}};
-    CLEANUP(strbuf_done) struct strbuf text = {0};
     const int64_t seconds = (llabs(us) + 500000) / 1000000;
     size_t i = 0;
     while (i + 1 < COUNT_OF(units) && seconds < 2 * units[i].seconds)
         i++;
-    strbuf_printf(&text, "%s %" PRId64 " %s %s", before,
-                  (seconds + units[i].seconds / 2) / units[i].seconds, units[i].name, after);
-    return arena_text(arena, strbuf_span(&text));
+    return arena_printf(arena, "%s %" PRId64 " %s %s", before,
+                        (seconds + units[i].seconds / 2) / units[i].seconds, units[i].name,
+                        after);
 }
 
 static struct time_finding time_judge_clock(const struct time_state *s, struct arena *arena)

@@ -4,6 +4,7 @@
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/core/services_propose.h"
 #include "presenced/admin/v1/admin.rpc.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/raft/command.h"
 #include "replication/read/read_account.h"
 #include "replication/read/read_cursor.h"
@@ -54,8 +55,7 @@ static void admin_announcement_list(struct rpc_call *call,
         READ_OWNED Store__AnnouncementRow *row = NULL;
         if (read_account_announcement(view, (Store__Announce__Kind)kind, &row) != 1)
             continue;
-        Admin__Announcement *made = arena_zeroed(&call->arena, sizeof(*made));
-        admin__announcement__init(made);
+        Admin__Announcement *made = RPC_MESSAGE_NEW(&call->arena, admin__announcement);
         made->kind = (Admin__AnnounceRequest__Kind)kind;
         made->subject = rpc_call_text(call, row->announce->subject);
         made->text = rpc_call_text(call, row->announce->text);

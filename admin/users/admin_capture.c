@@ -26,12 +26,9 @@ enum {
 static void capture_add_part(Admin__Capture *whole, const Admin__Capture *part,
                              const char *node, struct arena *arena)
 {
-    CLEANUP(strbuf_done) struct strbuf note = {0};
-
     if (part->started_us != whole->started_us) {
-        strbuf_printf(&note, "%s: it has no records, because it was down or has restarted",
-                      node);
-        whole->notes[whole->n_notes++] = arena_text(arena, strbuf_span(&note));
+        whole->notes[whole->n_notes++] = arena_printf(
+            arena, "%s: it has no records, because it was down or has restarted", node);
         return;
     }
     whole->is_running |= part->is_running;

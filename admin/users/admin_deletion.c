@@ -16,6 +16,7 @@
 #include "cluster/services/object/audit_row.h"
 #include "cluster/services/object/object_rpc.h"
 #include "presenced/admin/v1/deletion.rpc.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/apply/refusal.h"
 #include "replication/raft/command.h"
 #include "replication/read/read.h"
@@ -59,9 +60,8 @@ static Admin__Deletion *deletion_describe(struct rpc_call *call, const Store__Re
                                           struct read_grace grace)
 {
     const struct statedb_view *view = services_context_view(call);
-    Admin__Deletion *entry = arena_zeroed(&call->arena, sizeof(*entry));
+    Admin__Deletion *entry = RPC_MESSAGE_NEW(&call->arena, admin__deletion);
 
-    admin__deletion__init(entry);
     entry->kind = UNCONST(read_removal_kind_name(row->subject->kind));
     entry->name = rpc_call_text(call, row->subject->name);
     entry->id = row->id;

@@ -7,6 +7,7 @@
 #include "cluster/services/directory/directory_account.h"
 #include "presenced/admin/v1/device_password.rpc.h"
 #include "proto/rpc/object/object_value.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/apply/refusal.h"
 #include "replication/raft/command.h"
 #include "replication/read/read_device_password.h"
@@ -38,14 +39,12 @@ static Admin__DevicePasswordList *devices_describe(struct rpc_call *call, const 
                                                    size_t count)
 {
     struct arena *arena = &call->arena;
-    Admin__DevicePasswordList *list =
-        object_value_new(&admin__device_password_list__descriptor, arena);
+    Admin__DevicePasswordList *list = RPC_MESSAGE_NEW(arena, admin__device_password_list);
 
     list->user = UNCONST(user);
     list->device_passwords = arena_zeroed(arena, (count + 1) * sizeof(void *));
     for (size_t i = 0; i < count; i++) {
-        Admin__DevicePassword *row =
-            object_value_new(&admin__device_password__descriptor, arena);
+        Admin__DevicePassword *row = RPC_MESSAGE_NEW(arena, admin__device_password);
         row->id = read_device_password_id(items[i]->id,
                                           arena_zeroed(arena, READ_DEVICE_PASSWORD_ID_SIZE));
         row->label = items[i]->label;

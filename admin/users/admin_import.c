@@ -14,6 +14,7 @@
 #include "cluster/services/directory/directory_user_rpc.h"
 #include "presenced/admin/v1/admin.rpc.h"
 #include "proto/auth/saslprep.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/raft/command.h"
 #include "replication/read/read.h"
 #include "replication/replica.h"
@@ -36,8 +37,7 @@ static void import_refuse(struct rpc_call *call, uint32_t line, const char *user
                           enum rpc_status status, const char *reason)
 {
     struct import *import = call->user;
-    Admin__ImportRefusal *refusal = arena_zeroed(&call->arena, sizeof(*refusal));
-    admin__import_refusal__init(refusal);
+    Admin__ImportRefusal *refusal = RPC_MESSAGE_NEW(&call->arena, admin__import_refusal);
     refusal->line = line;
     refusal->user = UNCONST(user);
     refusal->code = UNCONST(rpc_status_name((int)status));

@@ -12,6 +12,7 @@
 #include "cluster/services/login/login_event.h"
 #include "presenced/admin/v1/person.rpc.h"
 #include "proto/rpc/rpc_call.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/read/read_identity.h"
 #include "replication/replica.h"
 
@@ -30,7 +31,7 @@ static char *logins_address(struct rpc_call *call, const uint8_t address[CIDR_AD
 static api_event *logins_describe(struct rpc_call *call, const struct login_record_entry *entry)
 {
     const struct login_reason_row *reason = login_reason_row(entry->reason);
-    api_event *event = object_value_new(&admin__login_event__descriptor, &call->arena);
+    api_event *event = RPC_MESSAGE_NEW(&call->arena, admin__login_event);
 
     event->time_us = entry->time_us;
     event->first_us = entry->first_us;
@@ -69,7 +70,7 @@ static size_t logins_throttles(struct rpc_call *call, const char *account, bool 
     services->hooks->throttles(&found, services->hooks->arg);
     *ret_throttles = arena_zeroed(&call->arena, (found.count + 1) * sizeof(void *));
     for (size_t i = 0; i < found.count; i++) {
-        api_throttle *t = object_value_new(&admin__login_throttle__descriptor, &call->arena);
+        api_throttle *t = RPC_MESSAGE_NEW(&call->arena, admin__login_throttle);
         t->node = rpc_call_text(call, services->node->name);
         t->address = logins_address(call, found.rows[i].address);
         t->failures = found.rows[i].failures;
@@ -84,7 +85,7 @@ static size_t logins_throttles(struct rpc_call *call, const char *account, bool 
 static api_list *logins_find(struct rpc_call *call, const Admin__EndUser *user,
                              struct login_record_query query)
 {
-    api_list *list = object_value_new(&admin__login_list__descriptor, &call->arena);
+    api_list *list = RPC_MESSAGE_NEW(&call->arena, admin__login_list);
     struct login_record_entry *entries = NULL;
     const size_t max = query.max++;
 

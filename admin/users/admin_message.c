@@ -18,6 +18,7 @@
 #include "cluster/services/object/object_rpc.h"
 #include "presenced/admin/v1/message.rpc.h"
 #include "proto/rpc/object/object_rules.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/apply/chat/apply_server_message.h"
 #include "replication/apply/refusal.h"
 #include "replication/raft/command.h"
@@ -95,8 +96,7 @@ static void message_count(struct message_send *s, char *recipient, const Store__
     } else if (result->outcome == STORE__RESULT__OUTCOME__MALFORMED) {
         s->is_malformed = true;
     } else {
-        Admin__MessageRefusal *refusal =
-            object_value_new(&admin__message_refusal__descriptor, arena);
+        Admin__MessageRefusal *refusal = RPC_MESSAGE_NEW(arena, admin__message_refusal);
         refusal->user = recipient;
         refusal->reason = arena_text(arena, span_text(message_reason(result->reason)));
         s->answer.refused[s->answer.n_refused++] = refusal;

@@ -12,6 +12,7 @@
 #include "cluster/services/core/services_propose.h"
 #include "cluster/services/directory/directory_account.h"
 #include "presenced/admin/v1/migration.rpc.h"
+#include "proto/rpc/rpc_message.h"
 #include "proto/xml/xml_document.h"
 #include "replication/apply/refusal.h"
 #include "replication/read/read_history.h"
@@ -132,8 +133,7 @@ static void migration_propose_next(struct migration_call *m)
 
     step->owner = m;
     step->sent_us = monoclock_us();
-    step->result = state->result = arena_zeroed(state->arena, sizeof(*state->result));
-    admin__migration_result__init(state->result);
+    step->result = state->result = RPC_MESSAGE_NEW(state->arena, admin__migration_result);
     state->view = replica_view(services->replica);
     state->item = migration_item(m->batch, m->answer.n_results);
     m->answer.results[m->answer.n_results++] = state->result;

@@ -20,6 +20,7 @@
 #include "presenced/admin/v1/person.rpc.h"
 #include "proto/rpc/object/kinds_ldap.h"
 #include "proto/rpc/object/kinds_sso.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/read/read.h"
 
 enum { PERSON_EVENTS_MAX = 50 };
@@ -55,7 +56,7 @@ static void person_add_ldap(struct rpc_call *call, person_details *p)
 
     if (!p->entry->ldap_directory[0])
         return;
-    p->ldap = object_value_new(&admin__person_ldap__descriptor, &call->arena);
+    p->ldap = RPC_MESSAGE_NEW(&call->arena, admin__person_ldap);
     p->ldap->directory = p->entry->ldap_directory;
     p->ldap->n_read_only_fields = directory_guard_read_only_fields(
         view, p->entry, call->caller.role, &call->arena, &p->ldap->read_only_fields);
@@ -73,8 +74,7 @@ static void person_add_lines(struct rpc_call *call, person_details *p)
     p->lines = arena_zeroed(&call->arena, (lines.count + 1) * sizeof(void *));
     for (size_t i = 0; i < lines.count; i++) {
         const Admin__Line *from = object_rpc_public(call, &kinds_phone_line, lines.at[i]);
-        Admin__PersonLine *line =
-            object_value_new(&admin__person_line__descriptor, &call->arena);
+        Admin__PersonLine *line = RPC_MESSAGE_NEW(&call->arena, admin__person_line);
         line->line = from->name;
         line->number = from->number;
         line->devices = from->devices;
@@ -155,7 +155,7 @@ static void person_get(struct rpc_call *call, const Admin__GetPersonRequest *req
 
     if (!account)
         return;
-    person_details *p = object_value_new(&admin__person_details__descriptor, &call->arena);
+    person_details *p = RPC_MESSAGE_NEW(&call->arena, admin__person_details);
     p->account = account;
     Admin__EndUser *entry = NULL;
     if (directory_user_by_address(services_context_view(call), span_text(address), &call->arena,

@@ -18,6 +18,7 @@
 #include "presenced/admin/v1/admin.rpc.h"
 #include "proto/auth/address.h"
 #include "proto/rpc/rpc_call.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/apply/chat/apply_room.h"
 #include "replication/apply/refusal.h"
 #include "replication/raft/command.h"
@@ -91,9 +92,8 @@ char *admin_room_existing(struct rpc_call *call, const char *text)
 static Admin__Room *room_describe(struct rpc_call *call, struct span name,
                                   const Store__RoomRow *row)
 {
-    Admin__Room *room = arena_zeroed(&call->arena, sizeof(*room));
+    Admin__Room *room = RPC_MESSAGE_NEW(&call->arena, admin__room);
 
-    admin__room__init(room);
     room->room = arena_text(&call->arena, name);
     room->name = rpc_call_text(call, row->config->name);
     room->description = rpc_call_text(call, row->config->description);
@@ -144,8 +144,7 @@ static int room_add_members(struct rpc_call *call, Admin__Room *room, struct roo
             break;
         if (!room_list_takes(list, it.address, room->n_members, &call->arena))
             continue;
-        Admin__RoomMember *item =
-            object_value_new(&admin__room_member__descriptor, &call->arena);
+        Admin__RoomMember *item = RPC_MESSAGE_NEW(&call->arena, admin__room_member);
         item->user = arena_text(&call->arena, it.address);
         item->affiliation = UNCONST(room_affiliations[it.row->affiliation]);
         item->nick = rpc_call_text(call, it.row->nick);
@@ -167,8 +166,7 @@ static int room_add_occupants(struct rpc_call *call, Admin__Room *room, struct r
         const struct span key = hex_write(id, arena_zeroed(&call->arena, 2 * id.size));
         if (!room_list_takes(list, key, room->n_inside, &call->arena))
             continue;
-        Admin__RoomOccupant *item =
-            object_value_new(&admin__room_occupant__descriptor, &call->arena);
+        Admin__RoomOccupant *item = RPC_MESSAGE_NEW(&call->arena, admin__room_occupant);
         item->nick = rpc_call_text(call, it.row->nick);
         item->address = rpc_call_text(call, it.row->address);
         item->role = UNCONST(room_roles[it.row->role]);
@@ -244,7 +242,7 @@ static Admin__RoomRelation *room_page_relation(const struct room_page *page,
                                                Store__RoomAffiliation affiliation)
 {
     struct arena *arena = &page->call->arena;
-    Admin__RoomRelation *relation = object_value_new(&admin__room_relation__descriptor, arena);
+    Admin__RoomRelation *relation = RPC_MESSAGE_NEW(arena, admin__room_relation);
 
     relation->affiliation = rpc_call_text(page->call, room_affiliations[affiliation]);
     relation->is_present = hashmap_find(&page->entered, span_text(room->room)) != NULL;

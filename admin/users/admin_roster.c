@@ -6,6 +6,7 @@
 #include "cluster/services/core/services_propose.h"
 #include "cluster/services/directory/directory_account.h"
 #include "presenced/admin/v1/admin.rpc.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/raft/command.h"
 #include "replication/read/read.h"
 #include "replication/read/read_roster.h"
@@ -236,8 +237,7 @@ static bool roster_page_add(struct span contact, const Store__RosterRow *row, vo
         page->has_more = true;
         return false;
     }
-    Admin__Contact *item = arena_zeroed(page->arena, sizeof(*item));
-    admin__contact__init(item);
+    Admin__Contact *item = RPC_MESSAGE_NEW(page->arena, admin__contact);
     item->contact = arena_text(page->arena, contact);
     item->name = arena_text(page->arena, span_text(row->name));
     item->groups = arena_zeroed(page->arena, (row->n_groups + 1) * sizeof(char *));

@@ -16,6 +16,7 @@
 #include "cluster/services/grant/grant_revocation.h"
 #include "cluster/services/push/push_device.h"
 #include "presenced/admin/v1/admin.rpc.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/raft/command.h"
 #include "replication/read/read.h"
 #include "replication/replica.h"
@@ -122,8 +123,7 @@ static Admin__Session *session_describe(struct rpc_call *call,
                                         const struct admin_hooks_session *row)
 {
     struct arena *arena = &call->arena;
-    Admin__Session *session = arena_zeroed(arena, sizeof(*session));
-    admin__session__init(session);
+    Admin__Session *session = RPC_MESSAGE_NEW(arena, admin__session);
     session->session_id.len = sizeof(row->id);
     session->session_id.data = arena_zeroed(arena, sizeof(row->id));
     memcpy(session->session_id.data, row->id, sizeof(row->id));
@@ -195,7 +195,7 @@ static void sessions_answer(struct rpc_call *call, const struct session_ask *sel
 {
     const struct admin_hooks_ask *ask = &self->ask;
     Admin__ListSessionsResponse *page =
-        object_value_new(&admin__list_sessions_response__descriptor, &call->arena);
+        RPC_MESSAGE_NEW(&call->arena, admin__list_sessions_response);
     bool has_others = false;
 
     if (ask->user)

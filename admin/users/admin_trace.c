@@ -12,6 +12,7 @@
 #include "cluster/services/directory/directory_account.h"
 #include "presenced/admin/v1/admin.rpc.h"
 #include "proto/auth/address.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/read/read.h"
 #include "replication/read/read_archive.h"
 #include "replication/replica.h"
@@ -35,9 +36,8 @@ struct trace_call {
 static Admin__TraceStep *trace_step(struct trace_call *t, uint64_t time_us, uint64_t index,
                                     const char *what)
 {
-    Admin__TraceStep *step = arena_zeroed(&t->call->arena, sizeof(*step));
+    Admin__TraceStep *step = RPC_MESSAGE_NEW(&t->call->arena, admin__trace_step);
     char id[24] = "";
-    admin__trace_step__init(step);
     if (index)
         (void)snprintf(id, sizeof(id), "%" PRIu64, index);
     step->time_us = time_us;

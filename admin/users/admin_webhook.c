@@ -93,10 +93,7 @@ static Store__RoomRow *webhook_read_room(const struct statedb_view *view, const 
 /* Identifies the room, and not a namesake that is created or restored later. */
 static char *webhook_room_identity(const Store__RoomRow *row, struct arena *arena)
 {
-    CLEANUP(strbuf_done) struct strbuf text = {0};
-
-    strbuf_printf(&text, WEBHOOK_ROOM "%" PRIu64, row->created_index);
-    return arena_text(arena, strbuf_span(&text));
+    return arena_printf(arena, WEBHOOK_ROOM "%" PRIu64, row->created_index);
 }
 
 static bool webhook_has_room_identity(const Admin__Webhook *hook)

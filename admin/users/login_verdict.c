@@ -5,6 +5,7 @@
 #include "cluster/services/login/login_reason.h"
 #include "cluster/services/telephony/telephony_person.h"
 #include "proto/rpc/object/object_value.h"
+#include "proto/rpc/rpc_message.h"
 
 struct verdict {
     const Admin__PersonDetails *person;
@@ -161,7 +162,7 @@ static void verdict_find_way(struct verdict *v)
 Admin__LoginStatus *login_verdict_of(const Admin__PersonDetails *p,
                                      struct login_verdict_facts facts, struct arena *arena)
 {
-    Admin__LoginStatus *status = object_value_new(&admin__login_status__descriptor, arena);
+    Admin__LoginStatus *status = RPC_MESSAGE_NEW(arena, admin__login_status);
     const enum login_reason blocker = login_reason_of_entry(p->entry);
     struct verdict v = {.person = p, .facts = facts};
 

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/users/migration_absent.h"
 
-#include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "cluster/services/directory/directory_user.h"
 #include "cluster/services/jobs/job_api.h"
 #include "cluster/services/object/object_rpc.h"
 #include "presenced/admin/v1/migration.pb-c.h"
 #include "proto/rpc/object/object_value.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/read/read.h"
 #include "replication/read/read_address.h"
 #include "replication/read/read_room.h"
@@ -32,7 +32,7 @@ struct absent_page {
 static void absent_add(struct absent_page *p, struct span address, struct span contact,
                        const char *group)
 {
-    Admin__AbsentItem *item = object_value_new(&admin__absent_item__descriptor, p->arena);
+    Admin__AbsentItem *item = RPC_MESSAGE_NEW(p->arena, admin__absent_item);
 
     item->address = arena_text(p->arena, address);
     item->contact = arena_text(p->arena, contact);
@@ -48,13 +48,10 @@ static bool absent_has_ended(const struct absent_page *p)
 /* Counts the row that was just compared. Returns whether the page goes on. */
 static bool absent_continues(struct absent_page *p, struct span address, struct span contact)
 {
-    CLEANUP(strbuf_done) struct strbuf token = {0};
-
     if (!absent_has_ended(p) &&
         (++p->row_count >= ABSENT_ROWS || p->answer->n_items >= p->page_size)) {
-        strbuf_printf(&token, "%.*s%s%.*s", SPAN_ARG(address), contact.size ? "/" : "",
-                      SPAN_ARG(contact));
-        p->answer->next_page_token = arena_text(p->arena, strbuf_span(&token));
+        p->answer->next_page_token = arena_printf(p->arena, "%.*s%s%.*s", SPAN_ARG(address),
+                                                  contact.size ? "/" : "", SPAN_ARG(contact));
     }
     return !absent_has_ended(p);
 }
@@ -210,7 +207,7 @@ void migration_absent_list(struct rpc_call *call, const Admin__ListAbsentRequest
                       "as_of_us is missing, or the kind is unknown");
         return;
     }
-    p.answer = object_value_new(&admin__absent_item_list__descriptor, p.arena);
+    p.answer = RPC_MESSAGE_NEW(p.arena, admin__absent_item_list);
     p.answer->items =
         arena_zeroed(p.arena, (ABSENT_ITEMS + READ_SOURCE_GROUPS_MAX) * sizeof(void *));
     const int found = read_source_has_migration(p.view);

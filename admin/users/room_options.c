@@ -3,6 +3,7 @@
 
 #include "base/util/cleanup.h"
 #include "proto/rpc/object/object_rules.h"
+#include "proto/rpc/rpc_message.h"
 #include "proto/xml/xml_builder.h"
 #include "proto/xml/xml_document.h"
 #include "replication/read/read_room.h"
@@ -102,7 +103,7 @@ static bool options_take_broadcast(const char *text, uint32_t *ret_hidden)
 
 Admin__RoomOptions *room_options_of(const Store__RoomRow *row, struct arena *arena)
 {
-    Admin__RoomOptions *options = object_value_new(&admin__room_options__descriptor, arena);
+    Admin__RoomOptions *options = RPC_MESSAGE_NEW(arena, admin__room_options);
 
     for (const struct options_field *f = options_fields; f < options_fields + OPTIONS_FIELDS;
          f++)
@@ -131,7 +132,7 @@ static bool options_take_field(const Admin__RoomOptions *options, const char *na
     if (text[0] && !object_rules_check_text(&rules, text, arena, ret_error))
         return false;
     if (is_subject) {
-        change->subject = object_value_new(&store__room_new_subject__descriptor, arena);
+        change->subject = RPC_MESSAGE_NEW(arena, store__room_new_subject);
         change->subject->body = room_options_element("subject", text, arena);
         change->subject->kind = ROOM_OPTIONS_KIND_GROUPCHAT;
     }
@@ -158,7 +159,7 @@ bool room_options_take(const Admin__RoomOptions *options, char *const *fields, s
     const ProtobufCMessageDescriptor *type = &admin__room_options__descriptor;
 
     if (!options)
-        options = object_value_new(type, arena);
+        options = rpc_message_new(arena, type);
     /* Roles without a size hold at any size. */
     bool has_roles = count == 0 && options->presence_broadcast[0];
     for (size_t i = 0; i < count; i++)

@@ -3,6 +3,7 @@
 
 #include "cluster/services/object/object_store.h"
 #include "proto/rpc/object/object_value.h"
+#include "proto/rpc/rpc_message.h"
 
 Admin__WebhookStatus *webhook_status_read(const struct statedb_view *view, const char *uuid,
                                           struct arena *arena)
@@ -11,7 +12,7 @@ Admin__WebhookStatus *webhook_status_read(const struct statedb_view *view, const
 
     if (OBJECT_READ(view, kinds_webhook_status, span_text(uuid), arena, &status) == 1)
         return status;
-    status = object_value_new(kinds_webhook_status.type, arena);
+    status = rpc_message_new(arena, kinds_webhook_status.type);
     status->name = arena_text(arena, span_text(uuid));
     return status;
 }

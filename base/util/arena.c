@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "base/util/arena.h"
 
+#include "base/util/cleanup.h"
 #include "base/util/mem.h"
+#include "base/util/strbuf.h"
 
 enum { ARENA_BLOCK_SIZE = 2048 }; /* most stanzas fit in one block */
 
@@ -86,4 +88,22 @@ void *arena_on_allocate(void *arena, size_t size)
 void arena_on_free(void *arena, void *pointer)
 {
     (void)arena, (void)pointer; /* freed with the arena */
+}
+
+char *arena_vprintf(struct arena *a, const char *format, va_list args)
+{
+    CLEANUP(strbuf_done) struct strbuf text = {0};
+
+    strbuf_vprintf(&text, format, args);
+    return UNCONST(arena_copy(a, strbuf_span(&text)).ptr);
+}
+
+char *arena_printf(struct arena *a, const char *format, ...)
+{
+    va_list args;
+
+    va_start(args, format);
+    char *text = arena_vprintf(a, format, args);
+    va_end(args);
+    return text;
 }

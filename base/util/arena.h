@@ -5,6 +5,7 @@
  * from untrusted input must check arena_size() against its own limit. */
 #pragma once
 
+#include <stdarg.h>
 #include <stddef.h>
 
 #include "base/util/span.h"
@@ -37,6 +38,12 @@ struct span arena_copy(struct arena *a, struct span bytes);
 /* The same for fields of generated structs, whose strings are `char *` but never modified.
  * Returns NULL for SPAN_NONE. */
 char *arena_text(struct arena *a, struct span text);
+
+/* Formats text into the arena. */
+char *arena_printf(struct arena *a, const char *format, ...)
+    __attribute__((format(printf, 2, 3), returns_nonnull));
+char *arena_vprintf(struct arena *a, const char *format, va_list args)
+    __attribute__((format(printf, 2, 0), returns_nonnull));
 
 static inline size_t arena_size(const struct arena *a)
 {

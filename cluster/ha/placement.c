@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/ha/placement.h"
 
+#include "base/util/fnv.h"
 #include "presenced/admin/v1/directory.pb-c.h"
 #include "replication/read/read_group.h"
 #include "replication/read/read_node.h"
@@ -11,9 +12,7 @@
 /* FNV-1a with a final mix, because the last bytes barely affect FNV's high bits. */
 static uint64_t placement_hash(struct span text, uint64_t number)
 {
-    uint64_t hash = 14695981039346656037U;
-    for (size_t i = 0; i < text.size; i++)
-        hash = (hash ^ (unsigned char)text.ptr[i]) * 1099511628211U;
+    uint64_t hash = fnv_64_add(FNV_64_START, text);
     hash ^= number;
     hash = (hash ^ (hash >> 30)) * 0xbf58476d1ce4e5b9U;
     hash = (hash ^ (hash >> 27)) * 0x94d049bb133111ebU;

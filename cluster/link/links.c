@@ -11,6 +11,7 @@
 #include "base/sys/log.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
+#include "base/util/fnv.h"
 #include "base/util/hashmap.h"
 #include "base/util/mem.h"
 #include "cluster/link/member_search.h"
@@ -460,8 +461,7 @@ static uint64_t links_place(const struct links_peer *peer)
 {
     uint64_t hash = peer->port + hashmap_hash(span_text(peer->host ? peer->host : ""));
     for (size_t i = 0; i < peer->address_count; i++)
-        for (const char *c = peer->addresses[i]; *c; c++)
-            hash = hash * 1099511628211U + (unsigned char)*c; /* FNV's prime */
+        hash = fnv_64_add(hash, span_text(peer->addresses[i]));
     return hash | 1;
 }
 

@@ -9,6 +9,7 @@
 #include "base/sys/log.h"
 #include "base/util/container_of.h"
 #include "base/util/err.h"
+#include "base/util/fnv.h"
 #include "base/util/mem.h"
 #include "cluster/ha/node_view.h"
 #include "cluster/link/link_context.h"
@@ -21,9 +22,7 @@
 /* FNV-1a with a final mix. It must be the same on every node and in every version. */
 static uint64_t file_service_weight(struct span id, uint64_t node)
 {
-    uint64_t hash = UINT64_C(0xcbf29ce484222325) ^ node;
-    for (size_t i = 0; i < id.size; i++)
-        hash = (hash ^ (unsigned char)id.ptr[i]) * UINT64_C(0x100000001b3);
+    uint64_t hash = fnv_64_add(FNV_64_START ^ node, id);
     hash ^= hash >> 32U;
     return hash * UINT64_C(0x9e3779b97f4a7c15);
 }

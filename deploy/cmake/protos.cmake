@@ -34,6 +34,9 @@ foreach(file ${proto_files})
     add_custom_command(
         OUTPUT ${proto_out}/${stem}.c ${proto_out}/${stem}.h
         COMMAND ${PROTOC_C} --c_out=${proto_out} -I${root} -I/usr/include ${file}
+        # A typedef for each message, by its functions' prefix (RPC_MESSAGE_NEW in rpc_message.h).
+        COMMAND sed -zEi "s/void +(\\w+)__init\\s+\\((\\w+)/typedef \\2 \\1__type\\x3b\\n&/g"
+                ${proto_out}/${stem}.h
         DEPENDS ${root}/${file} proto_copies WORKING_DIRECTORY ${root} VERBATIM)
     list(APPEND proto_sources ${proto_out}/${stem}.c)
 endforeach()

@@ -3,7 +3,6 @@
  * LDAP bind. An unknown name is checked against a fake verifier, so it takes the same time. */
 #include "base/event/loop.h"
 #include "base/event/pool.h"
-#include "base/util/cleanup.h"
 #include "base/util/container_of.h"
 #include "base/util/mem.h"
 #include "cluster/services/config/cluster_settings.h"
@@ -39,16 +38,15 @@ static struct plain_cache *password_cache(const struct auth_check *check)
  * counted as a failure, which limits such questions as those to UDS are limited. */
 static bool password_refer_by_ils(struct auth_check *check)
 {
-    CLEANUP(strbuf_done) struct strbuf text = {0};
     struct ils_home home;
     if (check->request.method != AUTH_PASSWORD || check->request.is_address ||
         !ils_directory_find(replica_view(check->service->shared->replica),
                             ILS_DIRECTORY_USER_ID | ILS_DIRECTORY_MAIL, check->request.name,
                             &check->arena, &home))
         return false;
-    strbuf_printf(&text, "The user's home cluster is at %s", home.node->client_host);
     auth_service_finish(check, AUTH_REFUSED, LOGIN_REASON_NOT_HOME,
-                        arena_text(&check->arena, strbuf_span(&text)));
+                        arena_printf(&check->arena, "The user's home cluster is at %s",
+                                     home.node->client_host));
     return true;
 }
 

@@ -6,6 +6,7 @@
 #include "base/util/err.h"
 #include "node/calendar/calendar_user.h"
 #include "proto/rpc/object/object_value.h"
+#include "proto/rpc/rpc_message.h"
 
 enum { CALENDAR_FAILURES_MAX = 100 };
 
@@ -13,7 +14,7 @@ static Admin__CalendarUser *calendar_report_user(const struct calendar_user *use
                                                  const struct calendar_user_status *status,
                                                  struct arena *arena)
 {
-    Admin__CalendarUser *row = object_value_new(&admin__calendar_user__descriptor, arena);
+    Admin__CalendarUser *row = RPC_MESSAGE_NEW(arena, admin__calendar_user);
 
     row->user = arena_text(arena, span_text(user->address));
     row->mailbox = arena_text(arena, span_text(user->mailbox));
@@ -35,7 +36,7 @@ static Admin__CalendarServerStatus *calendar_report_server(const struct calendar
     const size_t batch = source->protocol->mailboxes_max;
     Admin__CalendarStatus *all = &query->status;
     Admin__CalendarServerStatus *row =
-        object_value_new(&admin__calendar_server_status__descriptor, &query->arena);
+        RPC_MESSAGE_NEW(&query->arena, admin__calendar_server_status);
     CLEANUP(strbuf_done) struct strbuf error = {0};
     int64_t error_s = 0;
     void *value = NULL;
@@ -52,9 +53,8 @@ static Admin__CalendarServerStatus *calendar_report_server(const struct calendar
         row->stale += status.state == CALENDAR_STALE;
         row->in_meeting += status.state == CALENDAR_MEETING;
         if (status.record && status.record->skipped[0] && row->incomplete++ == 0) {
-            CLEANUP(strbuf_done) struct strbuf text = {0};
-            strbuf_printf(&text, "%s: %s", user->address, status.record->skipped);
-            row->skipped = arena_text(&query->arena, strbuf_span(&text));
+            row->skipped =
+                arena_printf(&query->arena, "%s: %s", user->address, status.record->skipped);
         }
         if (!status.record || !status.record->error[0])
             continue;

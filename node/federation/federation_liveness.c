@@ -148,7 +148,7 @@ void federation_liveness_presence(struct federation_liveness *l,
 
     if (presence->kind != PEERING__PRESENCE__KIND__UNAVAILABLE || presence->n_to != 1)
         return;
-    strbuf_printf(&key, "%.*s%c%s", SPAN_ARG(im_bare(span_text(presence->to[0]))), 0,
+    strbuf_printf(&key, "%.*s%c%s", SPAN_ARG(address_bare_of(span_text(presence->to[0]))), 0,
                   presence->from);
     liveness_withdraw(&scan, strbuf_span(&key), UINT64_MAX); /* a full JID matches no key */
     if (scan.frame.size) { /* it may overtake the contact's next login, so ask again */

@@ -14,6 +14,7 @@
 #include "node/im/remote/remote_domain.h"
 #include "node/im/remote/remote_peer.h"
 #include "node/im/remote/remote_snapshot.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/apply/refusal.h"
 #include "replication/read/read_peer.h"
 #include "replication/replica.h"
@@ -321,8 +322,7 @@ static void sender_report(struct federation_outbox *o, uint32_t queue_max, struc
     for (size_t at = 0; row.n_routes < FEDERATION_OUTBOX_REPORTED_MAX &&
                         hashmap_next(&o->routes, &at, NULL, &value);) {
         const struct federation_route *route = value;
-        Store__FederationRoute *shown = arena_zeroed(arena, sizeof(*shown));
-        store__federation_route__init(shown);
+        Store__FederationRoute *shown = RPC_MESSAGE_NEW(arena, store__federation_route);
         shown->local_domain = route->local;
         shown->remote_domain = route->remote;
         shown->authentication = packet_borrowed(span_text(route->authentication));

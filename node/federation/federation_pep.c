@@ -98,9 +98,9 @@ void federation_pep_tick(struct federation_pep *pep)
 
 static void pep_key(struct span user, struct span contact, struct strbuf *out)
 {
-    strbuf_add(out, im_bare(user));
+    strbuf_add(out, address_bare_of(user));
     strbuf_add_byte(out, '\0');
-    strbuf_add(out, im_bare(contact));
+    strbuf_add(out, address_bare_of(contact));
 }
 
 void federation_pep_split_key(struct span key, struct span *ret_user, struct span *ret_contact)
@@ -114,7 +114,7 @@ bool federation_pep_follows(const struct federation_context *c, struct span user
 {
     READ_OWNED Store__RosterRow *row = NULL;
 
-    return read_roster_item(c->view, user, im_bare(contact), &row) == 1 && row->is_to;
+    return read_roster_item(c->view, user, address_bare_of(contact), &row) == 1 && row->is_to;
 }
 
 /* Removes the resource with a full JID; all of them for a bare JID or SPAN_NONE. Returns
@@ -212,7 +212,7 @@ void federation_pep_presence(struct federation_pep *pep, const Peering__Presence
 {
     for (size_t i = 0; i < presence->n_to && presence->kind != PEERING__PRESENCE__KIND__PROBE;
          i++)
-        pep_presence_to(pep, im_bare(span_text(presence->to[i])), presence);
+        pep_presence_to(pep, address_bare_of(span_text(presence->to[i])), presence);
 }
 
 void federation_pep_granted(struct federation_pep *pep, struct span user, struct span to)

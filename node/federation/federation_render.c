@@ -55,7 +55,7 @@ static struct xml_node *export_from_occupant(struct arena *arena, const struct p
         p->kind == PACKET_IQ_GET ? pep_batch_content(arena, p->body) : NULL;
 
     if (content && xml_node_child(content, "vCard", XMPP_NS_VCARD))
-        xml_node_set(arena, n, "to", im_bare(p->to));
+        xml_node_set(arena, n, "to", address_bare_of(p->to));
     return n;
 }
 
@@ -86,8 +86,8 @@ struct federation_pair federation_render_presence(const struct presence *p, stru
     struct presence shown = *p;
 
     if (p->kind == PRESENCE_PROBE) /* RFC 6121, 4.3.1 */
-        shown =
-            (struct presence){.kind = p->kind, .from = im_bare(p->from), .to = im_bare(p->to)};
+        shown = (struct presence){
+            .kind = p->kind, .from = address_bare_of(p->from), .to = address_bare_of(p->to)};
     /* Changes of subscriptions are in the replicated queue; a request is repeated at login. */
     if (!presence_is_subscription(p) || p->kind == PRESENCE_SUBSCRIBE)
         xmpp_render_presence_to(&shown, shown.to, out);
@@ -116,14 +116,14 @@ static void export_event(struct export_room *r, Store__FeedRow__Kind kind,
 {
     const Store__RoomOccupantRow *about = event.occupant;
     Store__FeedRow feed = STORE__FEED_ROW__INIT;
-    const struct packet sight = {.room = span_text(r->update->room),
-                                 .is_archive_off = r->is_archive_off,
-                                 .is_own = about && strcmp(about->nick, recipient->nick) == 0 &&
-                                           span_equal(im_bare(span_text(about->address)),
-                                                      im_bare(span_text(recipient->address))),
-                                 .is_address_shown =
-                                     recipient->role == STORE__ROOM_ROLE__ROLE_MODERATOR ||
-                                     (r->row && r->row->config && r->row->config->is_open)};
+    const struct packet sight = {
+        .room = span_text(r->update->room),
+        .is_archive_off = r->is_archive_off,
+        .is_own = about && strcmp(about->nick, recipient->nick) == 0 &&
+                  span_equal(address_bare_of(span_text(about->address)),
+                             address_bare_of(span_text(recipient->address))),
+        .is_address_shown = recipient->role == STORE__ROOM_ROLE__ROLE_MODERATOR ||
+                            (r->row && r->row->config && r->row->config->is_open)};
 
     feed.kind = kind;
     feed.room = &event;

@@ -231,7 +231,7 @@ static struct span remote_occupant_iq_nick(const struct federation_input *in)
     if (!address_is_bare(&in->from) || stanza_may_answer(&in->stanza))
         return remote_occupant_nick(in);
     READ_EACH (read_room_occupants, it, in->context->view, address_bare(&in->to), NULL)
-        if (span_equal(im_bare(span_text(it.row->address)), address_bare(&in->from)))
+        if (span_equal(address_bare_of(span_text(it.row->address)), address_bare(&in->from)))
             return arena_copy(in->arena, span_text(it.row->nick));
     return SPAN_NONE;
 }

@@ -92,7 +92,7 @@ void federation_route_bounce(struct federation_context *c,
     n->presence = presence_new(&(struct presence){
         .kind = PRESENCE_ERROR, .from = p->to, .to = p->from, .id = p->id, .reason = reason});
     n->is_directed = true;
-    actor_msg_add_user(n, im_bare(p->from));
+    actor_msg_add_user(n, address_bare_of(p->from));
     actor_msg_send(c->worker, n);
 }
 

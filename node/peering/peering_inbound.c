@@ -341,7 +341,8 @@ static void inbound_prepare(struct peering_inbound *s, struct inbound_op *op,
         inbound_refuse(s, fault);
         return;
     }
-    op->slot = hashmap_hash(im_bare(span_text(peering_item_sender(op->item)))) % INBOUND_SLOTS;
+    op->slot =
+        hashmap_hash(address_bare_of(span_text(peering_item_sender(op->item)))) % INBOUND_SLOTS;
     if (op->item->body_case == PEERING__ITEM__BODY_RELAYED) {
         op->relayed = c->convert_relayed(c->worker, op->item, arena);
         if (!op->relayed->item)

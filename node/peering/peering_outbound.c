@@ -150,18 +150,11 @@ static char **outbound_split(struct arena *arena, struct span texts, size_t *ret
     return list;
 }
 
-static void *outbound_new(struct arena *arena, const ProtobufCMessageDescriptor *type)
-{
-    void *message = arena_zeroed(arena, type->sizeof_message);
-    protobuf_c_message_init(type, message);
-    return message;
-}
-
 static void outbound_make_presence(const struct outbound_transient *t, Peering__Item *item,
                                    struct arena *arena)
 {
     const struct presence *p = t->presence;
-    Peering__Presence *out = outbound_new(arena, &peering__presence__descriptor);
+    Peering__Presence *out = RPC_MESSAGE_NEW(arena, peering__presence);
 
     out->kind = p->kind == PRESENCE_AVAILABLE     ? PEERING__PRESENCE__KIND__AVAILABLE
                 : p->kind == PRESENCE_UNAVAILABLE ? PEERING__PRESENCE__KIND__UNAVAILABLE
@@ -183,7 +176,7 @@ static void outbound_make_presence(const struct outbound_transient *t, Peering__
 static void outbound_make_event(const struct outbound_transient *t, Peering__Item *item,
                                 struct arena *arena)
 {
-    Peering__Event *out = outbound_new(arena, &peering__event__descriptor);
+    Peering__Event *out = RPC_MESSAGE_NEW(arena, peering__event);
     ProtobufCMessage *message = NULL;
 
     item->body_case = PEERING__ITEM__BODY_EVENT;
@@ -204,7 +197,7 @@ static void outbound_make_stanza(const struct outbound_transient *t, Peering__It
                                  struct arena *arena)
 {
     const struct packet *p = t->packet;
-    Peering__Stanza *out = outbound_new(arena, &peering__stanza__descriptor);
+    Peering__Stanza *out = RPC_MESSAGE_NEW(arena, peering__stanza);
 
     out->from = outbound_text(arena, p->from);
     out->to = outbound_text(arena, p->to);
@@ -215,7 +208,7 @@ static void outbound_make_stanza(const struct outbound_transient *t, Peering__It
     out->origin_id = outbound_text(arena, p->origin_id);
     out->is_private = p->is_private;
     if (!span_is_none(p->room)) {
-        out->occupant = outbound_new(arena, &store__room_message__descriptor);
+        out->occupant = RPC_MESSAGE_NEW(arena, store__room_message);
         out->occupant->nick = outbound_text(arena, p->nick);
     }
     item->body_case = PEERING__ITEM__BODY_STANZA;
@@ -223,7 +216,7 @@ static void outbound_make_stanza(const struct outbound_transient *t, Peering__It
     if (!t->reason)
         return;
     item->body_case = PEERING__ITEM__BODY_BOUNCE;
-    item->bounce = outbound_new(arena, &peering__bounce__descriptor);
+    item->bounce = RPC_MESSAGE_NEW(arena, peering__bounce);
     item->bounce->stanza = out;
     item->bounce->reason = outbound_text(arena, span_text(t->reason));
 }
@@ -231,7 +224,7 @@ static void outbound_make_stanza(const struct outbound_transient *t, Peering__It
 static Peering__Item *outbound_make_item(const struct outbound_transient *t,
                                          struct arena *arena)
 {
-    Peering__Item *item = outbound_new(arena, &peering__item__descriptor);
+    Peering__Item *item = RPC_MESSAGE_NEW(arena, peering__item);
 
     if (t->presence) {
         outbound_make_presence(t, item, arena);
@@ -244,7 +237,7 @@ static Peering__Item *outbound_make_item(const struct outbound_transient *t,
             item = (Peering__Item *)packed;
     } else if (t->packet->kind == PACKET_LAST_ITEMS) {
         item->body_case = PEERING__ITEM__BODY_LAST_ITEMS;
-        item->last_items = outbound_new(arena, &peering__last_items_request__descriptor);
+        item->last_items = RPC_MESSAGE_NEW(arena, peering__last_items_request);
         item->last_items->from = outbound_text(arena, t->packet->from);
         item->last_items->to = outbound_text(arena, t->packet->to);
         item->last_items->nodes =
@@ -289,7 +282,7 @@ static void outbound_take_transient(struct outbound_filling *f, uint64_t positio
 
 static void outbound_add_addressee(struct outbound_filling *f, const Store__PeerOutboxRow *row)
 {
-    Peering__Addressee *to = outbound_new(f->arena, &peering__addressee__descriptor);
+    Peering__Addressee *to = RPC_MESSAGE_NEW(f->arena, peering__addressee);
 
     if (!f->frame->addressees)
         f->frame->addressees = arena_zeroed(f->arena, OUTBOUND_FRAME_ITEMS * sizeof(void *));

@@ -41,8 +41,9 @@ void peering_rooms_note(struct peering_context *c, uint64_t peer,
 
     if (presence->kind != PEERING__PRESENCE__KIND__ERROR || presence->n_to != 1)
         return;
-    const Store__PeerRoomEntryRow *row = read_peer_room_unanswered(
-        c->view, peer, im_bare(span_text(presence->from)), span_text(presence->to[0]), &arena);
+    const Store__PeerRoomEntryRow *row =
+        read_peer_room_unanswered(c->view, peer, address_bare_of(span_text(presence->from)),
+                                  span_text(presence->to[0]), &arena);
     if (!row)
         return;
     entries.room = row->room;

@@ -266,16 +266,14 @@ static Peering__Features *service_features(const struct statedb_view *view,
                                            struct cluster_settings_federation *settings,
                                            struct arena *arena)
 {
-    Peering__Features *features = arena_zeroed(arena, sizeof(*features));
+    Peering__Features *features = RPC_MESSAGE_NEW(arena, peering__features);
     const Store__FederationRow *row = settings->is_enabled && settings->is_with_peers
                                           ? read_peer_federation(view, arena)
                                           : NULL;
-    peering__features__init(features);
     features->home = peer_home_own(view, arena);
     if (!row)
         return features;
-    features->federation = arena_zeroed(arena, sizeof(*features->federation));
-    peering__federation_policy__init(features->federation);
+    features->federation = RPC_MESSAGE_NEW(arena, peering__federation_policy);
     features->federation->allow = settings->allow;
     features->federation->deny = settings->deny;
     features->federation->accepts_dialback = settings->accepts_dialback;

@@ -29,7 +29,7 @@ static bool remote_holds_nick(const struct im *im, const struct packet *p)
     if (packet_is_message(p) || p->room.size == 0 || p->nick.size == 0 ||
         read_room_nick(im_view(im), p->room, p->nick, &occupant) != 1)
         return false;
-    return span_equal(im_bare(span_text(occupant->address)), im_bare(p->from));
+    return span_equal(address_bare_of(span_text(occupant->address)), address_bare_of(p->from));
 }
 
 static void remote_answer_request(struct im_worker *w, const Peering__Stanza *from,
@@ -40,7 +40,7 @@ static void remote_answer_request(struct im_worker *w, const Peering__Stanza *fr
     struct xml_node *node = peering_item_parse(from->body, &arena);
     struct stanza stanza;
     struct xmpp_iq iq = {
-        .worker = w, .requester = im_bare(p->from), .arena = &arena, .stanza = &stanza};
+        .worker = w, .requester = address_bare_of(p->from), .arena = &arena, .stanza = &stanza};
 
     if (!node || address_parse_in(p->to, &arena, &iq.to) < 0)
         return;
@@ -70,8 +70,9 @@ static bool remote_answer_vcard(struct im_worker *w, const Peering__Stanza *from
 
     if (!content || !xml_node_child(content, "vCard", XMPP_NS_VCARD))
         return false;
-    const struct xml_node *vcard = muc_vcard_of_occupant(
-        im_view(w->im), p->room, im_bare(p->to), im_bare(p->from), p->nick, &arena);
+    const struct xml_node *vcard =
+        muc_vcard_of_occupant(im_view(w->im), p->room, address_bare_of(p->to),
+                              address_bare_of(p->from), p->nick, &arena);
     xml_writer_node(&body,
                     vcard ? vcard
                           : stanza_error_node(&arena, STANZA_ERROR_SERVICE_UNAVAILABLE, NULL),
@@ -110,7 +111,7 @@ static void remote_take_stanza(struct im_worker *w, const Peering__Stanza *stanz
 {
     const bool is_to_bare = span_is_none(im_resource(p->to));
     const bool is_for_user = im_is_local(w->im, p->to) && strchr(stanza->to, '@') &&
-                             routing_domain(p->to).size < im_bare(p->to).size;
+                             routing_domain(p->to).size < address_bare_of(p->to).size;
     const bool is_for_room = is_to_bare && w->settings.has_rooms && rooms_is(w->im, p->to) &&
                              !im_peer_of(w->im, p->to);
 
@@ -162,7 +163,7 @@ static void remote_refuse_entry(struct im_worker *w, const Peering__RoomRequest 
                                                   .from = strbuf_span(&from),
                                                   .to = span_text(request->from),
                                                   .body = strbuf_span(&body)});
-    actor_msg_add_user(n, im_bare(n->presence->to));
+    actor_msg_add_user(n, address_bare_of(n->presence->to));
     actor_msg_send(w, n);
 }
 

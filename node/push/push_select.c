@@ -95,7 +95,7 @@ static enum push_content_kind select_room_kind(struct select_job *job, struct sp
         job->view, directory_profile_visibility(job->view), user, true, &job->arena);
     const Store__MessageRow *m = job->event->message;
     struct room_mention who = {.view = job->view,
-                               .room = im_bare(span_text(m->room ? m->to : m->from)),
+                               .room = address_bare_of(span_text(m->room ? m->to : m->from)),
                                .user = user,
                                .nick = nick,
                                .name = name};
@@ -116,7 +116,8 @@ static bool select_is_quiet(const struct select_job *job, struct span user,
     if (kind != PUSH_CONTENT_MESSAGE && kind != PUSH_CONTENT_ROOM)
         return false;
     (void)read_conversation_state(job->view, user, read_archive_id_tag(job->view, user),
-                                  im_bare(job->sender), READ_CONVERSATION_MUTED_HIDDEN, &state);
+                                  address_bare_of(job->sender), READ_CONVERSATION_MUTED_HIDDEN,
+                                  &state);
     if (state.is_muted || kind == PUSH_CONTENT_MESSAGE)
         return state.is_muted;
     if (state.notify != READ_CONVERSATION_NOTIFY_DEFAULT)
@@ -146,8 +147,8 @@ static void select_notify(const struct select_job *job, const Admin__PushDevice 
     notice.index = job->event->index;
     if (notice.kind == PUSH_CONTENT_NONE || notice.index <= device->pushed_index ||
         (push_device_is_browser(device) &&
-         (select_is_quiet(job, im_bare(span_text(device->name)), notice.kind) ||
-          select_is_resting(job, im_bare(span_text(device->name))))))
+         (select_is_quiet(job, address_bare_of(span_text(device->name)), notice.kind) ||
+          select_is_resting(job, address_bare_of(span_text(device->name))))))
         return;
     notice.due_ms = im_worker_now_ms(job->worker);
     if (l && l->has_client && notice.kind != PUSH_CONTENT_CALL &&
@@ -197,9 +198,9 @@ static void select_for_message(struct select_job *job, struct span user)
     /* A room of another server addresses each occupant. Its nick is not known here. */
     const bool is_of_room = packet_kind_of(message->kind) == PACKET_GROUPCHAT;
 
-    if (list.count == 0 || span_equal(im_bare(from), user) || !select_read_message(job))
+    if (list.count == 0 || span_equal(address_bare_of(from), user) || !select_read_message(job))
         return;
-    job->sender = is_of_room ? from : im_bare(from);
+    job->sender = is_of_room ? from : address_bare_of(from);
     for (size_t i = 0; i < list.count; i++) {
         const struct span resource = span_text(list.devices[i]->resource);
         const struct live_session *l = select_session(job, user, resource);
@@ -240,7 +241,7 @@ static Store__RoomAffiliation select_affiliation(const struct select_job *job, s
 static struct span select_mention_nick(struct select_job *job, const Admin__PushDevice *device,
                                        struct span nick)
 {
-    const struct span user = im_bare(span_text(device->name));
+    const struct span user = address_bare_of(span_text(device->name));
     READ_OWNED Store__ItemRow *bookmark = NULL;
 
     if (!push_device_is_browser(device) ||
@@ -259,12 +260,12 @@ static enum push_content_kind select_kind_in_room(struct select_job *job,
 {
     const Store__MessageRow *message = job->event->message;
     const Store__RoomMessage *groupchat = message->room;
-    const struct span user = im_bare(span_text(device->name));
+    const struct span user = address_bare_of(span_text(device->name));
     const struct span to_nick = im_resource(span_text(message->to));
     const bool is_archived = message->class_ == STORE__MESSAGE_CLASS__KEEP &&
                              !(job->room->config && job->room->config->is_passing);
 
-    if (span_equal(im_bare(span_text(message->from)), user) || groupchat->only_role ||
+    if (span_equal(address_bare_of(span_text(message->from)), user) || groupchat->only_role ||
         (occupant ? span_is(nick, groupchat->nick) : !is_archived))
         return PUSH_CONTENT_NONE;
     if (!groupchat->only_user[0])
@@ -279,7 +280,7 @@ static enum push_content_kind select_kind_in_room(struct select_job *job,
 static bool select_in_room(struct select_job *job, const Admin__PushRoom *joined,
                            const Admin__PushDevice *device)
 {
-    const struct span user = im_bare(span_text(device->name));
+    const struct span user = address_bare_of(span_text(device->name));
     const struct live_session *l = select_session(job, user, span_text(device->resource));
     READ_OWNED Store__RoomOccupantRow *occupant = NULL;
 
@@ -304,15 +305,14 @@ static bool select_in_room(struct select_job *job, const Admin__PushRoom *joined
 /* Reads the room and parses the message once. Returns false if it wakes nobody. */
 static bool select_read_room(struct select_job *job)
 {
-    CLEANUP(strbuf_done) struct strbuf sender = {0};
     const char *room = job->event->row->user, *nick = job->event->message->room->nick;
 
     if (job->room)
         return true;
     if (!select_read_message(job) || read_room(job->view, span_text(room), &job->room) != 1)
         return false;
-    strbuf_printf(&sender, "%s%s%s", room, nick[0] ? "/" : "", nick);
-    job->sender = arena_copy(&job->arena, strbuf_span(&sender));
+    job->sender =
+        span_text(arena_printf(&job->arena, "%s%s%s", room, nick[0] ? "/" : "", nick));
     return true;
 }
 
@@ -321,7 +321,7 @@ static bool select_for_joined(const void *object, void *arg)
     CLEANUP(arena_done) struct arena arena = {0};
     struct select_job *job = arg;
     const Admin__PushRoom *joined = object;
-    const struct span name = span_text(joined->device), user = im_bare(name);
+    const struct span name = span_text(joined->device), user = address_bare_of(name);
     bool is_current = false;
 
     if (im_worker_of(job->worker->im, user) != job->worker)
@@ -351,7 +351,8 @@ static void select_follow_occupant(struct select_job *job, const Store__RoomEven
 
     if (!joins && !leaves && !is_removed)
         return;
-    const struct push_device_list list = select_list(job, im_bare(address), &job->arena);
+    const struct push_device_list list =
+        select_list(job, address_bare_of(address), &job->arena);
     for (size_t i = 0; i < list.count; i++) {
         const bool is_own = span_is(im_resource(address), list.devices[i]->resource);
         if (is_own && joins)
@@ -421,7 +422,7 @@ void push_select_report_ringing(struct im_worker *w, const Admin__PushDevice *de
 {
     CLEANUP(arena_done) struct arena arena = {0};
     CLEANUP(strbuf_done) struct strbuf from = {0}, body = {0};
-    const struct span user = im_bare(span_text(device->name));
+    const struct span user = address_bare_of(span_text(device->name));
     READ_OWNED Store__MessageRow *message = NULL;
     READ_OWNED Store__RosterRow *contact = NULL;
 
@@ -430,7 +431,8 @@ void push_select_report_ringing(struct im_worker *w, const Admin__PushDevice *de
     const struct span caller = span_text(message->from);
     const struct xml_node *payload = peering_item_parse(message->body, &arena);
     const struct xml_node *call = payload ? push_content_signal(payload, "propose") : NULL;
-    if (!call || read_roster_item(im_view(w->im), user, im_bare(caller), &contact) != 1 ||
+    if (!call ||
+        read_roster_item(im_view(w->im), user, address_bare_of(caller), &contact) != 1 ||
         !contact->is_from)
         return;
     struct xml_node *ringing = xml_node_new_span(&arena, SPAN("ringing"), call->ns);

@@ -141,7 +141,7 @@ static bool notify_is_call(const struct notify_entry *entry)
 
 static bool notify_is_withdrawn(const struct push_target *t, const struct notify_entry *entry)
 {
-    return push_select_is_withdrawn(t->service->worker, im_bare(span_text(t->name)),
+    return push_select_is_withdrawn(t->service->worker, address_bare_of(span_text(t->name)),
                                     span_text(entry->sender), &entry->notice);
 }
 
@@ -192,7 +192,7 @@ static const char *notify_title(const struct push_service *s, const struct notif
 
     if (!s->settings->include_sender)
         return NULL;
-    if (read_room(view, im_bare(sender), &room) != 1)
+    if (read_room(view, address_bare_of(sender), &room) != 1)
         strbuf_add(&title, directory_profile_roster_name(
                                view, directory_profile_visibility(view), sender, false, arena));
     else if (room->config && room->config->name[0])

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "proto/archive/message_text.h"
 
+#include "base/util/fnv.h"
 #include "proto/archive/message_content.h"
 
 /* Each function returns false, or SPAN_NONE, for what it leaves to the parser. */
@@ -122,17 +123,13 @@ struct message_text message_text_read(struct span payload, struct arena *arena)
 /* FNV-1a of the text and a NUL. */
 static uint32_t text_hash(uint32_t hash, struct span text)
 {
-    const uint32_t prime = 16777619;
-
-    for (size_t i = 0; i < text.size; i++)
-        hash = (hash ^ (unsigned char)text.ptr[i]) * prime;
-    return hash * prime;
+    return fnv_32_add(fnv_32_add(hash, text), SPAN("\0"));
 }
 
 uint64_t message_text_fingerprint(struct span text, struct span id, struct span from,
                                   struct span to)
 {
-    const uint32_t basis = 2166136261;
+    const uint32_t basis = FNV_32_START;
     return (uint64_t)text_hash(basis, text) << 32 |
            text_hash(text_hash(text_hash(basis, id), from), to);
 }

@@ -333,11 +333,6 @@ void address_format(struct strbuf *out, const struct address *a)
     strbuf_add(out, address_full(a));
 }
 
-struct span address_bare_of(struct span prepared)
-{
-    return span_first(prepared, span_index(prepared, '/'));
-}
-
 struct span address_domain_of(struct span prepared)
 {
     const struct span bare = address_bare_of(prepared);

@@ -73,7 +73,10 @@ static inline bool address_is_bare(const struct address *a)
 }
 
 /* Bare form, or domain part, of text that is known to be a prepared address; borrowed. */
-struct span address_bare_of(struct span prepared);
+static inline struct span address_bare_of(struct span prepared)
+{
+    return span_first(prepared, span_index(prepared, '/'));
+}
 struct span address_domain_of(struct span prepared);
 
 /* Appends a prepared domain in the ASCII form that DNS and URIs use (xn-- labels). */

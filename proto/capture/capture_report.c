@@ -8,6 +8,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/hashmap.h"
 #include "base/util/strbuf.h"
+#include "proto/rpc/rpc_message.h"
 
 #define REPORT_REFUSED  ADMIN__CAPTURE_PROBLEM__KIND__REFUSED
 #define REPORT_UNKNOWN  ADMIN__CAPTURE_PROBLEM__KIND__UNKNOWN
@@ -143,8 +144,7 @@ static void report_add(struct report *r, const Admin__CaptureRecord *record)
     strbuf_add_text(&line, record->fix);
     Admin__CaptureProblem *problem = hashmap_find(&r->problems, strbuf_span(&line));
     if (!problem && r->capture->n_problems < CAPTURE_REPORT_PROBLEMS_MAX) {
-        problem = arena_zeroed(r->arena, sizeof(*problem));
-        admin__capture_problem__init(problem);
+        problem = RPC_MESSAGE_NEW(r->arena, admin__capture_problem);
         problem->kind = outcome->kind;
         problem->protocol = record->protocol;
         problem->request = request;

@@ -8,6 +8,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/hex.h"
 #include "base/util/word_list.h"
+#include "proto/auth/address.h"
 #include "proto/http/edge_prefix.h"
 #include "proto/http/http_params.h"
 
@@ -253,7 +254,7 @@ static void value_add_host(struct strbuf *out, const struct capture_value_rules 
 static void value_add_address(struct strbuf *out, const struct capture_value_rules *rules,
                               struct span address, bool is_user)
 {
-    const struct span bare = is_user ? address : span_first(address, span_index(address, '/'));
+    const struct span bare = is_user ? address : address_bare_of(address);
     const size_t at = span_index(bare, '@');
 
     if (at < bare.size || is_user)

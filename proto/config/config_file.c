@@ -13,6 +13,7 @@
 #include "proto/config/setting_history.h"
 #include "proto/rpc/object/object_rules.h"
 #include "proto/rpc/rpc_json_input.h"
+#include "proto/rpc/rpc_message.h"
 
 enum { CONFIG_FILE_DEPTH_MAX = 8, CONFIG_FILE_LIST_MAX = 1000, CONFIG_FILE_NAME_MAX = 256 };
 
@@ -310,12 +311,11 @@ static bool config_file_item(struct config_file_reader *r, struct config_file_se
     const struct object_kind *kind = section->kind;
     struct config_file_item *item = config_file_add(r, section, n);
     if (item && kind) {
-        item->object = object_value_new(kind->type, r->arena);
+        item->object = rpc_message_new(r->arena, kind->type);
         item->fields = arena_zeroed(r->arena, 2 * kind->field_count * sizeof(char *));
         item->name = kind->list ? NULL : arena_text(r->arena, SPAN(OBJECT_SINGLETON_NAME));
     } else if (item) {
-        item->group = arena_zeroed(r->arena, sizeof(*item->group));
-        admin__group_request__init(item->group);
+        item->group = RPC_MESSAGE_NEW(r->arena, admin__group_request);
     }
     if (!item || !config_file_each_pair(r, n, section->name,
                                         kind ? config_file_field : config_file_group_key, item))

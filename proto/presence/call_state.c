@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "proto/presence/call_state.h"
 
+#include "base/util/fnv.h"
+
 uint32_t call_state_activities(const struct presence_dialog *dialogs, size_t count)
 {
     uint32_t activities = 0;
@@ -33,7 +35,7 @@ struct presence_state *call_state_new(const struct presence_dialog *dialogs, siz
     struct presence_dialog ordered[PRESENCE_DIALOG_MAX];
     struct presence_state fields = {.tuple_count = 1, .dialogs = ordered};
     char id[] = "dialog-00000000";
-    uint32_t hash = 2166136261U;
+    uint32_t hash = FNV_32_START;
 
     for (int is_ended = 0; is_ended < 2; is_ended++)
         for (size_t i = 0; i < count && fields.dialog_count < PRESENCE_DIALOG_MAX; i++)
@@ -41,8 +43,8 @@ struct presence_state *call_state_new(const struct presence_dialog *dialogs, siz
                 ordered[fields.dialog_count++] = dialogs[i];
     /* On nodes of earlier versions, tuples with equal IDs replace each other, so the ID names
      * the call. It is a hash (FNV-1a), because a dialog ID is often the Call-ID. */
-    for (size_t i = 0; count > 0 && i < ordered[0].id.size; i++)
-        hash = (hash ^ (uint8_t)ordered[0].id.ptr[i]) * 16777619U;
+    if (count > 0)
+        hash = fnv_32_add(hash, ordered[0].id);
     for (size_t i = sizeof(id) - 1; hash; hash >>= 4)
         id[--i] = "0123456789abcdef"[hash & 15];
     fields.activities = call_state_activities(ordered, fields.dialog_count);

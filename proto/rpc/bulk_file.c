@@ -234,8 +234,7 @@ static void bulk_file_drop_windows_domain(struct bulk_file *f)
     reader->cells[0] = bulk_file_user(reader->cells[0], &text);
     if (text.size == 0)
         return;
-    Admin__JobReportLine *warning =
-        object_value_new(&admin__job_report_line__descriptor, &f->part_arena);
+    Admin__JobReportLine *warning = RPC_MESSAGE_NEW(&f->part_arena, admin__job_report_line);
     warning->line = (uint32_t)reader->line;
     warning->kind = UNCONST("warning");
     warning->message = arena_text(&f->part_arena, strbuf_span(&text));
@@ -246,7 +245,7 @@ static void bulk_file_add_row(struct bulk_file *f, bool is_readable)
 {
     const struct table_reader *reader = &f->stream.reader;
     struct arena *arena = &f->part_arena;
-    Admin__BulkRow *row = object_value_new(&admin__bulk_row__descriptor, arena);
+    Admin__BulkRow *row = RPC_MESSAGE_NEW(arena, admin__bulk_row);
     row->line = (uint32_t)reader->line;
     row->error = arena_text(arena, strbuf_span(&reader->error));
     row->cells = arena_zeroed(arena, f->table->column_count * sizeof(char *));

@@ -113,6 +113,13 @@ int rpc_message_unpack(const ProtobufCMessageDescriptor *type, struct span bytes
     return rpc_message_unpack_large(type, bytes, RPC_MESSAGE_SIZE_MAX, arena, ret_message);
 }
 
+void *rpc_message_new(struct arena *arena, const ProtobufCMessageDescriptor *type)
+{
+    void *message = arena_zeroed(arena, type->sizeof_message);
+    protobuf_c_message_init(type, message);
+    return message;
+}
+
 void rpc_message_pack(const ProtobufCMessage *message, struct strbuf *out)
 {
     const size_t size = protobuf_c_message_get_packed_size(message);

@@ -29,6 +29,12 @@ int rpc_message_unpack_large(const ProtobufCMessageDescriptor *type, struct span
                              size_t size_max, struct arena *arena,
                              ProtobufCMessage **ret_message);
 
+/* A message with its default values, in the arena. The macro takes the prefix of the generated
+ * functions, such as admin__user, and returns that type. */
+void *rpc_message_new(struct arena *arena, const ProtobufCMessageDescriptor *type);
+#define RPC_MESSAGE_NEW(arena, prefix)                                                         \
+    ((prefix##__type *)rpc_message_new(arena, &prefix##__descriptor))
+
 /* Adds the packed message. */
 void rpc_message_pack(const ProtobufCMessage *message, struct strbuf *out);
 

@@ -259,11 +259,9 @@ static const char *sip_msg_read_event(struct sip_msg_storage *s, const sip_t *si
 /* sofia-sip keeps a field that it could not parse in the error chain. */
 static const char *sip_msg_name_error(struct sip_msg_storage *s, const sip_error_t *error)
 {
-    CLEANUP(strbuf_done) struct strbuf text = {0};
     const msg_hclass_t *class = error->er_common->h_class;
     const char *name = class == sip_error_class ? error->er_name : class->hc_name;
-    strbuf_printf(&text, "Bad %.32s", name && name[0] ? name : "start line");
-    return arena_text(&s->arena, strbuf_span(&text));
+    return arena_printf(&s->arena, "Bad %.32s", name && name[0] ? name : "start line");
 }
 
 static const char *sip_msg_read_all(struct sip_msg_storage *s, const struct sip_msg_scan *scan)

@@ -2,7 +2,6 @@
 #include "proto/xml/xml_document.h"
 
 #include "base/sys/entropy.h"
-#include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "base/util/strbuf.h"
@@ -159,13 +158,11 @@ int xml_document_parse_with(struct xml_document_parser *parser, struct span byte
         p.rc = ERR_TOO_BIG;
         p.error = XML_EXPAT_OVER_BUDGET;
     } else if (is_refused) {
-        CLEANUP(strbuf_done) struct strbuf error = {0};
-        strbuf_printf(&error, "malformed XML at line %lu, column %lu: %s",
-                      (unsigned long)XML_EXPAT_CURRENT(LineNumber, p.expat),
-                      (unsigned long)XML_EXPAT_CURRENT(ColumnNumber, p.expat) + 1,
-                      XML_ErrorString(XML_GetErrorCode(p.expat)));
         p.rc = ERR_PROTOCOL;
-        p.error = arena_text(arena, strbuf_span(&error));
+        p.error = arena_printf(arena, "malformed XML at line %lu, column %lu: %s",
+                               (unsigned long)XML_EXPAT_CURRENT(LineNumber, p.expat),
+                               (unsigned long)XML_EXPAT_CURRENT(ColumnNumber, p.expat) + 1,
+                               XML_ErrorString(XML_GetErrorCode(p.expat)));
     }
     if (parser)
         (void)XML_ParserReset(p.expat, NULL);

@@ -4,6 +4,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/log/store_metrics.h"
 #include "replication/read/read_node.h"
 #include "replication/read/read_peer.h"
@@ -344,8 +345,7 @@ Store__CountersRow *apply_counters(struct apply *a, struct span user)
     keyspace_text(&a->key, a->group, user);
     c->row = APPLY_GET(a, KEYSPACE_COUNTERS, store__counters_row);
     if (!c->row) {
-        c->row = arena_zeroed(a->arena, sizeof(*c->row));
-        store__counters_row__init(c->row);
+        c->row = RPC_MESSAGE_NEW(a->arena, store__counters_row);
     }
     return c->row;
 }
@@ -395,17 +395,17 @@ static bool apply_lists_deny(struct apply *a, struct span user, enum read_privac
 bool apply_is_blocked(struct apply *a, struct span user, enum read_privacy_kind kind,
                       struct span address)
 {
-    const Store__CountersRow *counters = apply_counters(a, apply_bare(user));
+    const Store__CountersRow *counters = apply_counters(a, address_bare_of(user));
 
     if (counters->has_privacy)
         return apply_lists_deny(a, user, kind, address);
     if (counters->block_count == 0)
         return false;
-    user = apply_bare(user);
+    user = address_bare_of(user);
 
     /* XEP-0191, 2: match as privacy lists do: user@domain/resource, user@domain,
      * domain/resource, domain. */
-    const struct span bare = apply_bare(address), domain = routing_domain(address);
+    const struct span bare = address_bare_of(address), domain = routing_domain(address);
     if (apply_has_block(a, user, address) || apply_has_block(a, user, bare) ||
         apply_has_block(a, user, domain))
         return true;
@@ -425,11 +425,6 @@ bool apply_is_requester(struct apply *a, struct span user)
 
 /* ---- Addresses -------------------------------------------------------------------------- */
 
-struct span apply_bare(struct span address)
-{
-    return span_first(address, span_index(address, '/'));
-}
-
 bool apply_is_bare(struct span address)
 {
     return address.size > 0 && address.size <= APPLY_BARE_MAX &&
@@ -438,7 +433,7 @@ bool apply_is_bare(struct span address)
 
 bool apply_is_address(struct span address)
 {
-    return address.size <= APPLY_FULL_MAX && apply_is_bare(apply_bare(address));
+    return address.size <= APPLY_FULL_MAX && apply_is_bare(address_bare_of(address));
 }
 
 struct span apply_default_domain(struct apply *a)
@@ -458,8 +453,7 @@ Store__PeerListRow *apply_peers(struct apply *a)
     read_peer_key(&a->key, KEYSPACE_PEER_LIST, 0, SPAN_NONE);
     a->peers = APPLY_GET(a, KEYSPACE_MENTIONS, store__peer_list_row);
     if (!a->peers) {
-        a->peers = arena_zeroed(a->arena, sizeof(*a->peers));
-        store__peer_list_row__init(a->peers);
+        a->peers = RPC_MESSAGE_NEW(a->arena, store__peer_list_row);
     }
     return a->peers;
 }

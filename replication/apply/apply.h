@@ -13,6 +13,7 @@
 #include "base/util/span.h"
 #include "base/util/strbuf.h"
 #include "presenced/store/v1/store.pb-c.h"
+#include "proto/auth/address.h"
 #include "replication/apply/refusal.h"
 #include "replication/read/read_privacy.h"
 #include "replication/read/routing.h"
@@ -188,7 +189,6 @@ bool apply_is_requester(struct apply *a, struct span user);
 
 /* ---- Addresses -------------------------------------------------------------------------- */
 
-struct span apply_bare(struct span address);
 bool apply_is_bare(struct span address);    /* non-empty, short enough, no resource */
 bool apply_is_address(struct span address); /* the same, but allows a resource */
 struct span apply_default_domain(struct apply *a);

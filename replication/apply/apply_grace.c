@@ -5,6 +5,7 @@
 
 #include "base/util/cleanup.h"
 #include "base/util/utc_time.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/apply/apply_time.h"
 #include "replication/apply/peer/apply_room_withdrawal.h"
 #include "replication/raft/level_past.h"
@@ -25,8 +26,7 @@ static Store__GraceRow *grace_row_for(struct apply *a, uint64_t period_us)
     Store__GraceRow *row = grace_row_get(a);
 
     if (!row && period_us > 0) {
-        row = arena_zeroed(a->arena, sizeof(*row));
-        store__grace_row__init(row);
+        row = RPC_MESSAGE_NEW(a->arena, store__grace_row);
     }
     return row;
 }

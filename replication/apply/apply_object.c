@@ -3,6 +3,7 @@
 
 #include "base/util/cleanup.h"
 #include "base/util/cursor.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/apply/apply.h"
 #include "replication/apply/apply_grace.h"
 #include "replication/apply/apply_time.h"
@@ -486,12 +487,11 @@ void apply_object_user_removed(struct apply *a, struct span user)
 bool apply_object_restore_user(struct apply *a, char *user, const Store__ObjectRow *entry)
 {
     static const Store__ObjectRow none = STORE__OBJECT_ROW__INIT;
-    Store__ObjectRefusal *refusal = arena_zeroed(a->arena, sizeof(*refusal));
+    Store__ObjectRefusal *refusal = RPC_MESSAGE_NEW(a->arena, store__object_refusal);
     Store__ObjectAccount account = STORE__OBJECT_ACCOUNT__INIT;
     const Store__ObjectKey address = object_address_key(user);
     Store__ObjectOp op = STORE__OBJECT_OP__INIT;
 
-    store__object_refusal__init(refusal);
     op.kind = READ_OBJECT_USER;
     op.key = user;
     op.account = &account;

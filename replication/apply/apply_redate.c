@@ -96,8 +96,8 @@ static void redate_message(struct apply *a, Store__WrongPeriod *p, struct span v
     m->stamp_us = us;
     keyspace_number(&a->key, a->group, p->done_index);
     apply_put(a, KEYSPACE_MESSAGES, &m->base);
-    redate_archive(a, apply_bare(span_text(m->from)), p->done_index, us);
-    redate_archive(a, apply_bare(span_text(m->to)), p->done_index, us);
+    redate_archive(a, address_bare_of(span_text(m->from)), p->done_index, us);
+    redate_archive(a, address_bare_of(span_text(m->to)), p->done_index, us);
 }
 
 static void redate_record(struct apply *a, Store__WrongPeriod *p, struct span value)

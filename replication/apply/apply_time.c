@@ -2,6 +2,7 @@
 #include "replication/apply/apply_time.h"
 
 #include "base/util/cleanup.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/apply/apply.h"
 #include "replication/apply/apply_node.h"
 #include "replication/apply/apply_redate.h"
@@ -128,9 +129,8 @@ static void time_add_period(struct apply *a, Store__TimeRow *row, uint64_t shift
         last->is_doubtful = true;
         return;
     }
-    Store__WrongPeriod *p = arena_zeroed(a->arena, sizeof(*p));
+    Store__WrongPeriod *p = RPC_MESSAGE_NEW(a->arena, store__wrong_period);
     Store__WrongPeriod **all = arena_zeroed(a->arena, (row->n_periods + 1) * sizeof(void *));
-    store__wrong_period__init(p);
     p->after_index = row->set_back_index;
     p->last_index = a->index;
     p->above_us = p->end_us = a->stamp_us;
@@ -163,8 +163,7 @@ static bool time_undoes_set_back(const Store__TimeRow *row, const Store__TimeJum
 static void time_add_behind_period(struct apply *a, Store__TimeRow *row,
                                    const Store__TimeJump *jump)
 {
-    Store__WrongPeriod *p = arena_zeroed(a->arena, sizeof(*p));
-    store__wrong_period__init(p);
+    Store__WrongPeriod *p = RPC_MESSAGE_NEW(a->arena, store__wrong_period);
     if (row->n_periods > 0 && time_undoes_set_back(row, jump))
         row->n_periods--; /* the dates before that step were right */
     else if (jump->from_us >= TRUSTED_TIME_MIN_US || a->stamp_us < TRUSTED_TIME_MIN_US)
@@ -185,9 +184,8 @@ static void time_add_behind_period(struct apply *a, Store__TimeRow *row,
 
 static void time_add_jump(struct apply *a, Store__TimeRow *row, uint64_t size_us)
 {
-    Store__TimeJump *jump = arena_zeroed(a->arena, sizeof(*jump));
+    Store__TimeJump *jump = RPC_MESSAGE_NEW(a->arena, store__time_jump);
     Store__TimeJump **all = arena_zeroed(a->arena, (row->n_jumps + 1) * sizeof(void *));
-    store__time_jump__init(jump);
     jump->index = a->index;
     jump->running_us = row->running_us;
     jump->from_us = a->stamp_us - MIN(size_us, a->stamp_us);

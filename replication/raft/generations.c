@@ -5,6 +5,7 @@
 
 #include "base/util/cursor.h"
 #include "base/util/err.h"
+#include "base/util/fnv.h"
 #include "base/util/macros.h"
 #include "base/util/mem.h"
 
@@ -25,9 +26,7 @@ bool generations_begins(const struct generations *g, const struct consensus_entr
 /* FNV-1a. The result is stored, so it must never change. */
 static uint64_t generations_number(const struct consensus_entry *e)
 {
-    uint64_t hash = 0xcbf29ce484222325ULL ^ e->term;
-    for (size_t i = 0; i < e->payload.size; i++)
-        hash = (hash ^ (uint8_t)e->payload.ptr[i]) * 0x100000001b3ULL;
+    const uint64_t hash = fnv_64_add(FNV_64_START ^ e->term, e->payload);
     return hash ? hash : 1;
 }
 

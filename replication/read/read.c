@@ -7,6 +7,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
+#include "proto/auth/address.h"
 #include "replication/read/read_address.h"
 #include "replication/read/read_core.h"
 #include "replication/state/keyspace.h"
@@ -186,7 +187,7 @@ int read_has_blocks(const struct statedb_view *view, struct span user)
 int read_is_blocked(const struct statedb_view *view, struct span user, struct span address)
 {
     CLEANUP(strbuf_done) struct strbuf key = {0}, value = {0};
-    const struct span bare = span_first(address, span_index(address, '/'));
+    const struct span bare = address_bare_of(address);
     const size_t at = span_index(bare, '@');
     const size_t domain_at = at < bare.size ? at + 1 : 0;
     /* user@domain/resource, user@domain, domain/resource, domain (XEP-0191, 2) */

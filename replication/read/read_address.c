@@ -4,6 +4,7 @@
 #include "base/util/arena.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/read/read_core.h"
 #include "replication/read/read_purge.h"
 #include "replication/state/keyspace.h"
@@ -33,8 +34,7 @@ int read_address(const struct statedb_view *view, struct span address, struct ar
     *ret_row = rc == 1 ? READ_UNPACK(arena, strbuf_span(&value), store__address_row) : NULL;
     if (*ret_row)
         return 1;
-    *ret_row = arena_zeroed(arena, sizeof(**ret_row));
-    store__address_row__init(*ret_row);
+    *ret_row = RPC_MESSAGE_NEW(arena, store__address_row);
     return rc == 1 ? ERR_CORRUPT : rc;
 }
 

@@ -4,6 +4,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "proto/archive/message_content.h"
+#include "proto/auth/address.h"
 #include "replication/read/archive_scan.h"
 #include "replication/read/read.h"
 #include "replication/read/read_address.h"
@@ -174,33 +175,28 @@ static struct archive_range archive_range_of(const struct statedb_view *view, st
     struct archive_range r = {.view = view, .query = query, .user = user, .low = 1};
 
     if (!span_is_none(query->with))
-        r.with = span_first(query->with, span_index(query->with, '/'));
+        r.with = address_bare_of(query->with);
     return r;
 }
 
 /* ---- Pages --------------------------------------------------------------------------------
  */
 
-static struct span archive_bare(const char *address)
-{
-    const struct span text = span_text(address);
-    return span_first(text, span_index(text, '/'));
-}
-
 /* Fills in a message's row from the user's point of view. Returns false if the query has a full
  * JID or times that do not match. */
 static bool archive_describe(const struct archive_range *r, uint64_t index,
                              const Store__MessageRow *m, struct read_archive_row *ret_row)
 {
-    const bool is_sent = span_equal(archive_bare(m->from), r->user);
+    const bool is_sent = span_equal(address_bare_of(span_text(m->from)), r->user);
     const struct span with = r->query->with;
 
-    *ret_row = (struct read_archive_row){.index = index,
-                                         .with = archive_bare(is_sent ? m->to : m->from),
-                                         .stamp_us = m->stamp_us,
-                                         .placed_us = read_history_placed_us(m),
-                                         .is_sent = is_sent,
-                                         .message = m};
+    *ret_row =
+        (struct read_archive_row){.index = index,
+                                  .with = address_bare_of(span_text(is_sent ? m->to : m->from)),
+                                  .stamp_us = m->stamp_us,
+                                  .placed_us = read_history_placed_us(m),
+                                  .is_sent = is_sent,
+                                  .message = m};
     if (r->has_spooled && (m->stamp_us < r->query->start_us ||
                            (r->query->end_us && m->stamp_us > r->query->end_us)))
         return false;

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/util/cleanup.h"
+#include "proto/auth/address.h"
 #include "proto/auth/upload_slot.h"
 #include "replication/raft/level_past.h"
 #include "replication/read/read.h"
@@ -69,7 +70,7 @@ bool read_compliance_is_on(const struct statedb_view *view)
 static bool compliance_is_held(const struct statedb_view *view, struct span address)
 {
     Store__ArchivePolicy policy;
-    const struct span user = span_first(address, span_index(address, '/'));
+    const struct span user = address_bare_of(address);
 
     return read_account_policy(view, user, &policy) < 0 ||
            policy.kind == STORE__ARCHIVE_POLICY__KIND__HOLD;

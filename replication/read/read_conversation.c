@@ -5,6 +5,7 @@
 
 #include "base/util/cleanup.h"
 #include "proto/archive/stored_payload.h"
+#include "proto/auth/address.h"
 #include "replication/raft/level_past.h"
 #include "replication/read/read.h"
 #include "replication/read/read_address.h"
@@ -104,8 +105,7 @@ static struct read_conversation_hint chats_hint_of_row(const struct chats_search
 
     if (read_message(s->view, hint.last, &m) == 1) {
         const struct span from = span_text(m->from);
-        hint.is_read = !m->is_past &&
-                       span_equal(span_first(from, span_index(from, '/')), s->user) &&
+        hint.is_read = !m->is_past && span_equal(address_bare_of(from), s->user) &&
                        stored_payload_is_written(span_of(m->body.data, m->body.len));
         if (m->kind & READ_COMPLIANCE_NO_CONTENT)
             hint.last = CHATS_UNKNOWN; /* a receipt is no activity */

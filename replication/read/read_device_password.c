@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "proto/rpc/rpc_message.h"
 #include "replication/read/read.h"
 
 static void *device_list_alloc(void *arena, size_t size)
@@ -27,7 +28,7 @@ Store__DevicePasswords *read_device_password_list(const Store__UserRow *account,
                                               account->device_passwords.data)
             : NULL;
     if (!list)
-        store__device_passwords__init(list = arena_zeroed(arena, sizeof(*list)));
+        list = RPC_MESSAGE_NEW(arena, store__device_passwords);
     return list;
 }
 

@@ -5,6 +5,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/cursor.h"
 #include "base/util/err.h"
+#include "proto/auth/address.h"
 #include "replication/read/read.h"
 #include "replication/read/read_cursor.h"
 #include "replication/read/routing.h"
@@ -89,12 +90,6 @@ static void *feed_unpack(struct feed_merge *m, struct span bytes,
 
 /* ---- Rows derived from messages ---------------------------------------------------------- */
 
-static struct span feed_bare(const char *address)
-{
-    const struct span text = span_text(address);
-    return span_first(text, span_index(text, '/'));
-}
-
 /* Whether a bare JID is in a domain of the cluster: 1, 0 or an error. */
 static int feed_is_local(struct feed_merge *m, struct span bare)
 {
@@ -120,7 +115,8 @@ static void feed_show(struct feed_merge *m, uint64_t index, const Store__FeedRow
 /* Passes the feed rows for a message's recipient and local sender to the callback. */
 static int feed_derive(struct feed_merge *m, uint64_t index, const Store__MessageRow *message)
 {
-    const struct span from = feed_bare(message->from), to = feed_bare(message->to);
+    const struct span from = address_bare_of(span_text(message->from)),
+                      to = address_bare_of(span_text(message->to));
     Store__FeedRow row = STORE__FEED_ROW__INIT;
 
     /* A delivered message that names the sessions which have it is still due to the others. */
@@ -191,7 +187,7 @@ static bool feed_is_wanted(const struct feed_merge *m, uint64_t index, struct sp
             return true;
         if (bytes && field <= FIELD_TO) {
             const struct span address = span_of(bytes, number);
-            addresses[field] = span_first(address, span_index(address, '/'));
+            addresses[field] = address_bare_of(address);
         }
     }
     return m->wants(index, addresses[FIELD_FROM], addresses[FIELD_TO], m->arg);

@@ -6,6 +6,7 @@
 
 #include "base/util/cleanup.h"
 #include "base/util/hex.h"
+#include "proto/auth/address.h"
 #include "replication/read/read.h"
 #include "replication/read/read_address.h"
 #include "replication/read/read_object.h"
@@ -13,11 +14,6 @@
 #include "replication/state/keyspace.h"
 
 enum { IDENTITY_SIZE = 36 };
-
-static struct span identity_bare(struct span address)
-{
-    return span_first(address, span_index(address, '/'));
-}
 
 char *read_identity_make(struct span seed, struct arena *arena)
 {
@@ -62,7 +58,7 @@ char *read_identity_of_row(const struct statedb_view *view, struct span user,
 int read_identity(const struct statedb_view *view, struct span address, struct arena *arena,
                   char **ret_id)
 {
-    const struct span user = identity_bare(address);
+    const struct span user = address_bare_of(address);
     READ_OWNED Store__ObjectRow *entry = NULL;
     READ_OWNED Store__UserRow *row = NULL;
 
@@ -88,7 +84,7 @@ char *read_identity_of_entry(const Peering__DirectoryEntry *entry)
 int read_identity_of_holder(const struct statedb_view *view, struct span address,
                             struct arena *arena, char **ret_id)
 {
-    const struct span user = identity_bare(address);
+    const struct span user = address_bare_of(address);
     const uint64_t peer = read_peer_home(view, user);
 
     if (!peer)
@@ -102,7 +98,7 @@ int read_identity_follow(const struct statedb_view *view, const char *id, struct
                          char **address)
 {
     CLEANUP(strbuf_done) struct strbuf now = {0};
-    const struct span given = span_text(*address), user = identity_bare(given);
+    const struct span given = span_text(*address), user = address_bare_of(given);
     char *holder = NULL;
 
     if (!id[0])

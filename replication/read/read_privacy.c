@@ -6,6 +6,8 @@
 #include "base/util/arena.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
+#include "proto/auth/address.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/read/read.h"
 #include "replication/read/read_compliance.h"
 #include "replication/read/read_core.h"
@@ -49,8 +51,7 @@ bool read_privacy_is_block(const Store__PrivacyItem *item)
 
 Store__PrivacyItem *read_privacy_new_block(struct arena *arena, char *address)
 {
-    Store__PrivacyItem *item = arena_zeroed(arena, sizeof(*item));
-    store__privacy_item__init(item);
+    Store__PrivacyItem *item = RPC_MESSAGE_NEW(arena, store__privacy_item);
     item->type = STORE__PRIVACY_ITEM__TYPE__JID;
     item->value = address;
     return item;
@@ -82,10 +83,8 @@ int read_privacy(const struct statedb_view *view, struct span user, struct arena
                 strbuf_printf(&all, "%.*s%c", SPAN_ARG(it.address), '\0');
     if (rc != 0)
         return rc;
-    Store__PrivacyLists *lists = *ret_lists = arena_zeroed(arena, sizeof(*lists));
-    Store__PrivacyList *list = arena_zeroed(arena, sizeof(*list));
-    store__privacy_lists__init(lists);
-    store__privacy_list__init(list);
+    Store__PrivacyLists *lists = *ret_lists = RPC_MESSAGE_NEW(arena, store__privacy_lists);
+    Store__PrivacyList *list = RPC_MESSAGE_NEW(arena, store__privacy_list);
     list->items = arena_zeroed(arena, all.size / 2 * sizeof(void *));
     for (size_t at = 0; at < all.size; at += strlen(all.data + at) + 1) {
         Store__PrivacyItem *item =
@@ -103,15 +102,10 @@ int read_privacy(const struct statedb_view *view, struct span user, struct arena
 
 /* ---- Matching (XEP-0016, 2.1) ----------------------------------------------------------- */
 
-static struct span privacy_bare(struct span address)
-{
-    return span_first(address, span_index(address, '/'));
-}
-
 static bool privacy_matches_jid(const char *value, struct span address)
 {
     const struct span domain = routing_domain(address);
-    return span_is(address, value) || span_is(privacy_bare(address), value) ||
+    return span_is(address, value) || span_is(address_bare_of(address), value) ||
            span_is(span_from(address, (size_t)(domain.ptr - address.ptr)), value) ||
            span_is(domain, value);
 }
@@ -136,7 +130,7 @@ int read_privacy_denies(const Store__PrivacyLists *lists, const Store__PrivacyLi
                         const struct read_privacy_query *query)
 {
     static const Store__RosterRow absent = STORE__ROSTER_ROW__INIT;
-    const struct span contact = privacy_bare(query->address);
+    const struct span contact = address_bare_of(query->address);
     const Store__PrivacyItem *match = NULL;
     const Store__RosterRow *row = query->item;
     Store__RosterRow *own = NULL;
@@ -168,7 +162,7 @@ int read_privacy_stored_blocks(const struct statedb_view *view, struct span user
                                enum read_privacy_kind kind, struct span address)
 {
     CLEANUP(arena_done) struct arena arena = {0};
-    const struct span bare = privacy_bare(user);
+    const struct span bare = address_bare_of(user);
     Store__PrivacyLists *lists = NULL;
     int rc = privacy_read_stored(view, bare, &arena, &lists);
     if (rc < 1)
@@ -224,10 +218,10 @@ int read_privacy_blocks(const struct statedb_view *view, struct span user,
 
     if (read_wall_separates(view, user, address))
         return 1;
-    const int rc = privacy_read_counters(view, privacy_bare(user), &has_blocks);
+    const int rc = privacy_read_counters(view, address_bare_of(user), &has_blocks);
     if (rc == 1)
         return read_privacy_stored_blocks(view, user, kind, address);
-    return has_blocks ? read_is_blocked(view, privacy_bare(user), address) : rc;
+    return has_blocks ? read_is_blocked(view, address_bare_of(user), address) : rc;
 }
 
 enum read_privacy_kind read_privacy_kind_of(uint32_t stored_kind)

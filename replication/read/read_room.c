@@ -7,6 +7,7 @@
 #include "base/util/decimal.h"
 #include "base/util/strbuf.h"
 #include "proto/archive/stored_payload.h"
+#include "proto/auth/address.h"
 #include "replication/raft/level_past.h"
 #include "replication/read/read.h"
 #include "replication/read/read_compliance.h"
@@ -184,7 +185,7 @@ const Store__MessageRow *read_room_private_for(const Store__MessageRow *m, struc
     Store__MessageRow *own = arena_zeroed(arena, sizeof(*own));
     *own = *m;
     own->room = NULL;
-    if (!span_equal(span_first(from, span_index(from, '/')), user)) {
+    if (!span_equal(address_bare_of(from), user)) {
         strbuf_printf(&text, "%.*s/%s", (int)span_index(to, '/'), m->to, m->room->nick);
         own->from = arena_text(arena, strbuf_span(&text));
         own->to = arena_text(arena, user);

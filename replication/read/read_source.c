@@ -2,6 +2,7 @@
 #include "replication/read/read_source.h"
 
 #include "base/util/cleanup.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/raft/command.h"
 #include "replication/read/read_core.h"
 #include "replication/read/read_cursor.h"
@@ -29,9 +30,8 @@ static Store__SourceRow *source_read_row(const struct statedb_view *view,
                                          const char *item, size_t capacity, struct arena *arena)
 {
     CLEANUP(strbuf_done) struct strbuf key = {0}, value = {0};
-    Store__SourceRow *row = arena_zeroed(arena, sizeof(*row));
+    Store__SourceRow *row = RPC_MESSAGE_NEW(arena, store__source_row);
 
-    store__source_row__init(row);
     strbuf_add_byte(&key, (char)kind);
     strbuf_add_u64be(&key, owner);
     strbuf_add_u64be(&key, read_source_digest(span_text(item)));
@@ -115,9 +115,8 @@ void read_source_attach(Store__Command *command, Store__SourceRow *row, struct a
 Store__Command *read_source_command(Store__SourceRow *row, struct arena *arena)
 {
     Store__Command *command = arena_zeroed(arena, sizeof(*command));
-    Store__ObjectChange *empty = arena_zeroed(arena, sizeof(*empty));
+    Store__ObjectChange *empty = RPC_MESSAGE_NEW(arena, store__object_change);
 
-    store__object_change__init(empty);
     *command = *STORE_COMMAND(OBJECT_CHANGE, object_change, empty);
     read_source_attach(command, row, arena);
     return command;

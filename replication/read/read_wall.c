@@ -6,7 +6,9 @@
 #include "base/sys/failed_read.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
+#include "base/util/fnv.h"
 #include "base/util/mem.h"
+#include "proto/auth/address.h"
 #include "proto/rpc/rpc_message.h"
 #include "replication/read/read.h"
 #include "replication/read/read_core.h"
@@ -17,9 +19,6 @@
 #include "replication/state/statedb_memo.h"
 
 enum { WALL_CACHE_MAX = 1 << 18 }; /* addresses; a full cache is emptied */
-
-static constexpr uint64_t WALL_FNV_OFFSET = 14695981039346656037U;
-static constexpr uint64_t WALL_FNV_PRIME = 1099511628211;
 
 /* ---- Sides ------------------------------------------------------------------------------ */
 
@@ -94,9 +93,8 @@ Store__WallTableRow *read_wall_table(const struct statedb_view *view, struct are
 Store__WallList *read_wall_own(const struct statedb_view *view, struct arena *arena)
 {
     const Store__WallTableRow *table = read_wall_table(view, arena);
-    Store__WallList *list = arena_zeroed(arena, sizeof(*list));
+    Store__WallList *list = RPC_MESSAGE_NEW(arena, store__wall_list);
 
-    store__wall_list__init(list);
     list->walls = arena_zeroed(arena, (table->n_slots + 1) * sizeof(void *));
     for (size_t i = 0; i < table->n_slots; i++)
         if (!table->slots[i]->peer)
@@ -129,11 +127,9 @@ static int wall_add_row(const struct statedb_view *view, enum keyspace_wall tag,
 
 void read_wall_label(struct strbuf *out, const char *team)
 {
-    uint64_t hash = WALL_FNV_OFFSET;
+    uint64_t hash = fnv_64_add(FNV_64_START, span_text(team));
     char label[READ_WALL_LABEL_SIZE];
 
-    for (const char *at = team; *at; at++)
-        hash = (hash ^ (uint8_t)*at) * WALL_FNV_PRIME;
     for (size_t i = sizeof(label); i-- > 0; hash >>= 4)
         label[i] = "0123456789abcdef"[hash % 16];
     strbuf_add(out, span_of(label, sizeof(label)));
@@ -351,24 +347,19 @@ static struct read_wall_sides wall_sides(const struct statedb_view *view, struct
     return sides;
 }
 
-static struct span wall_bare(struct span address)
-{
-    return address.size ? span_first(address, span_index(address, '/')) : SPAN("");
-}
-
 struct read_wall_sides read_wall_sides(const struct statedb_view *view, struct span address)
 {
-    return read_wall_exists(view) ? wall_sides(view, wall_bare(address))
+    return read_wall_exists(view) ? wall_sides(view, address_bare_of(address))
                                   : (struct read_wall_sides){0};
 }
 
 bool read_wall_separates(const struct statedb_view *view, struct span one, struct span other)
 {
-    if (!read_wall_exists(view) || span_equal(wall_bare(one), wall_bare(other)))
+    if (!read_wall_exists(view) || span_equal(address_bare_of(one), address_bare_of(other)))
         return false;
-    const struct read_wall_sides first = wall_sides(view, wall_bare(one));
+    const struct read_wall_sides first = wall_sides(view, address_bare_of(one));
     if (!read_wall_has_side(&first))
         return false;
-    const struct read_wall_sides second = wall_sides(view, wall_bare(other));
+    const struct read_wall_sides second = wall_sides(view, address_bare_of(other));
     return read_wall_opposes(&first, &second);
 }

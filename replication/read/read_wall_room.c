@@ -5,6 +5,7 @@
 
 #include "base/sys/failed_read.h"
 #include "base/util/cleanup.h"
+#include "proto/auth/address.h"
 #include "replication/read/read.h"
 #include "replication/read/read_room.h"
 
@@ -80,7 +81,7 @@ static void wall_room_count(struct wall_room_vote *v, struct read_wall_sides sid
 static struct read_wall_sides wall_room_person(const struct read_wall_room *room,
                                                struct span address)
 {
-    address = span_first(address, span_index(address, '/'));
+    address = address_bare_of(address);
     return room->new_wall ? read_wall_sides_of_new(room->view, room->new_wall, address)
                           : read_wall_sides(room->view, address);
 }

@@ -3,13 +3,14 @@
 
 #include <stdio.h>
 
+#include "proto/auth/address.h"
 #include "replication/read/read.h"
 #include "replication/read/read_object.h"
 #include "replication/read/read_peer.h"
 
 struct span routing_domain(struct span address)
 {
-    const struct span bare = span_first(address, span_index(address, '/'));
+    const struct span bare = address_bare_of(address);
     const size_t at = span_index(bare, '@');
     return at < bare.size ? span_from(bare, at + 1) : bare;
 }
@@ -49,7 +50,7 @@ bool routing_is_service(struct span own, struct span domain)
 
 uint64_t routing_peer(const struct statedb_view *view, struct span own, struct span address)
 {
-    const struct span bare = span_first(address, span_index(address, '/'));
+    const struct span bare = address_bare_of(address);
     const struct span domain = routing_domain(bare);
     const uint64_t home = domain.size < bare.size ? read_peer_home(view, bare) : 0;
 

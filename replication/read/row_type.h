@@ -4,9 +4,7 @@
  * `message` is the prefix of protobuf-c's functions: store__inbox_row for Store__InboxRow. */
 #pragma once
 
-#include <stddef.h>
-
-#define ROW_TYPE(message) typeof(*message##__unpack(NULL, 0, NULL))
+#define ROW_TYPE(message) message##__type
 
 /* Calls a function whose last parameter is a descriptor, and gives its result that type. */
 #define ROW_TYPE_CALL(message, function, ...)                                                  \

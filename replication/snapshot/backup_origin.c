@@ -43,7 +43,7 @@ static bool origin_add_node(struct origin_builder *b, const Store__NodeRow *row)
 {
     if (row->is_removed || row->n_addresses == 0)
         return true;
-    Store__RestoreNode *node = object_value_new(&store__restore_node__descriptor, b->arena);
+    Store__RestoreNode *node = RPC_MESSAGE_NEW(b->arena, store__restore_node);
     node->name = origin_text(b, row->name);
     node->port = row->port;
     node->host = origin_text(b, row->host);
@@ -57,7 +57,7 @@ static bool origin_add_node(struct origin_builder *b, const Store__NodeRow *row)
 /* Returns false to stop. */
 static bool origin_add_group(struct origin_builder *b, const Store__GroupRow *row)
 {
-    Store__RestoreGroup *group = object_value_new(&store__restore_group__descriptor, b->arena);
+    Store__RestoreGroup *group = RPC_MESSAGE_NEW(b->arena, store__restore_group);
 
     group->name = origin_text(b, row->name);
     group->is_ha = row->is_ha;

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "replication/snapshot/backup_rows.h"
 
-#include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "proto/archive/message_text.h"
 #include "proto/auth/address.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/read/read.h"
 #include "replication/read/read_archive.h"
 #include "replication/read/read_backup.h"
@@ -151,9 +151,8 @@ void backup_rows_upload(struct extract_step *s, struct span key, struct span val
 {
     const struct backup_extract *x = s->x;
     const struct span id = span_from(keyspace_text_at(key, 1), 1);
-    Store__RestoredUpload *u = arena_zeroed(s->arena, sizeof(*u));
+    Store__RestoredUpload *u = RPC_MESSAGE_NEW(s->arena, store__restored_upload);
 
-    store__restored_upload__init(u);
     u->row = EXTRACT_UNPACK(s, value, store__upload_row);
     if (u->row && extract_is_in_span(x, u->row->stamp_us) &&
         (!x->account || strcmp(x->account, u->row->account) == 0))
@@ -266,8 +265,7 @@ static void extract_side(struct extract_step *s, struct extract_message *e, stru
                             extract_has(s, s->x->live, KEYSPACE_ARCHIVE) ||
                                 extract_was_imported(s, m->row, now)))
         return;
-    Store__RestoredSide *side = arena_zeroed(s->arena, sizeof(*side));
-    store__restored_side__init(side);
+    Store__RestoredSide *side = RPC_MESSAGE_NEW(s->arena, store__restored_side);
     side->owner = arena_text(s->arena, owner);
     side->row = row;
     m->sides[m->n_sides++] = side;
@@ -291,11 +289,9 @@ static void extract_files_of(struct extract_step *s, const Store__RestoredMessag
 
 static Store__MessagePut *extract_import(struct extract_step *s, uint64_t index, uint64_t us)
 {
-    Store__MessagePut *put = arena_zeroed(s->arena, sizeof(*put));
+    Store__MessagePut *put = RPC_MESSAGE_NEW(s->arena, store__message_put);
 
-    store__message_put__init(put);
-    put->imported = arena_zeroed(s->arena, sizeof(*put->imported));
-    store__imported__init(put->imported);
+    put->imported = RPC_MESSAGE_NEW(s->arena, store__imported);
     put->imported->ordinal = (uint32_t)index; /* the same in a repeated restore */
     put->class_ = STORE__MESSAGE_CLASS__KEEP;
     put->original_us = us;
@@ -404,7 +400,6 @@ static bool extract_import_side(struct extract_step *s, struct extract_message *
 {
     const Store__MessageRow *m = e->restored->row;
     const struct span owner = address_bare_of(span_text(*party));
-    CLEANUP(strbuf_done) struct strbuf address = {0};
     struct span now = owner;
 
     const Store__ArchiveRow *side = span_is_none(only) || span_equal(only, owner)
@@ -414,8 +409,7 @@ static bool extract_import_side(struct extract_step *s, struct extract_message *
         return false;
     if (!extract_may_return(s, e, side, owner, now, extract_has_twin(s, m, now, side)))
         return false;
-    strbuf_printf(&address, "%.*s%s", SPAN_ARG(now), *party + owner.size);
-    *party = arena_text(s->arena, strbuf_span(&address));
+    *party = arena_printf(s->arena, "%.*s%s", SPAN_ARG(now), *party + owner.size);
     return true;
 }
 
@@ -423,7 +417,6 @@ static void extract_import_message(struct extract_step *s, Store__MessageRow *m,
                                    struct span only)
 {
     struct backup_extract *x = s->x;
-    CLEANUP(strbuf_done) struct strbuf occupant = {0};
     struct extract_message e = {.restored =
                                     &(Store__RestoredMessage){.index = index, .row = m}};
     char *from = m->from, *to = m->to;
@@ -458,8 +451,7 @@ static void extract_import_message(struct extract_step *s, Store__MessageRow *m,
     put->imported->for_recipient = for_recipient;
     if (m->room) {
         put->room = arena_text(s->arena, address_bare_of(span_text(to)));
-        strbuf_printf(&occupant, "%s/%s", put->room, m->room->nick);
-        put->to = arena_text(s->arena, strbuf_span(&occupant));
+        put->to = arena_printf(s->arena, "%s/%s", put->room, m->room->nick);
     }
     s->size += m->body.len;
     extract_files_of(s, &(Store__RestoredMessage){.row = m});
@@ -502,9 +494,8 @@ static void extract_message(struct extract_step *s, uint64_t index, struct span 
     const struct span from = address_bare_of(span_text(row->from));
     const struct span to =
         address_bare_of(span_text(read_room_is_private(row) ? row->room->only_user : row->to));
-    Store__RestoredMessage *m = arena_zeroed(s->arena, sizeof(*m));
+    Store__RestoredMessage *m = RPC_MESSAGE_NEW(s->arena, store__restored_message);
     struct extract_message e = {.restored = m};
-    store__restored_message__init(m);
     m->index = index;
     m->row = row;
     m->sides = arena_zeroed(s->arena, 2 * sizeof(void *));
@@ -579,8 +570,7 @@ void backup_rows_record(struct extract_step *s, struct span key, struct span val
         x->present++;
         return;
     }
-    Store__RestoredRecord *r = arena_zeroed(s->arena, sizeof(*r));
-    store__restored_record__init(r);
+    Store__RestoredRecord *r = RPC_MESSAGE_NEW(s->arena, store__restored_record);
     r->index = keyspace_head_u64(key);
     r->row = row;
     s->command->records[s->command->n_records++] = r;

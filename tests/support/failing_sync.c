@@ -4,8 +4,8 @@
  * lost, because Linux drops pages that it could not write. The time of the first failure, in ms
  * of the monotonic clock, is written to the file PRESENCED_SYNC_FAILED.
  *
- * While the file PRESENCED_SYNCS_HANG exists, syncs wait (tests/support/faults/disk_faults.py): those
- * of the files whose path contains its text, and all if it is empty.
+ * While the file PRESENCED_SYNCS_HANG exists, syncs wait (tests/support/faults/disk_faults.py):
+ * those of the files whose path contains its text, and all if it is empty.
  *
  * RocksDB syncs a log on one thread at a time, so no lock is needed. */
 #include <errno.h>

@@ -72,6 +72,8 @@ OLD_FORMS = [
     (r"(?:strcmp\(|span_is\(span_text\()[\w>-]*result->reason", "use refusal_of()", ()),
     (r"\bkeyspace_cluster\([^;,]*,[^;,]*,\s*'", "name the tag in keyspace_tag.h", ()),
     (r"_(?:has|lacks|require)_level\([^;,]*,\s*\d", "name the level in level.h", ()),
+    (r"\b(\w+) =\s+arena_zeroed\([^;]*\);\s*\w+__init\(\1\)", "use RPC_MESSAGE_NEW()", ("tests/",)),
+    (r"(?i)0x100000001b3|1099511628211|16777619", "use fnv.h", ("base/util/fnv.c",)),
     # These must not allocate, or keep their command or its result.
     (r"\breplica_propose\(", "use commit_send()",
      ("replication/", "tests/", "cluster/services/core/services_propose.c",

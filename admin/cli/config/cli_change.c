@@ -11,6 +11,7 @@
 #include "presenced/admin/v1/object.pb-c.h"
 #include "proto/config/setting_history.h"
 #include "proto/rpc/object/object_rules.h"
+#include "proto/rpc/rpc_message.h"
 #include "proto/rpc/rpc_notice.h"
 
 enum {
@@ -73,11 +74,9 @@ int cli_change_read_file(const char *path, size_t size_max, struct strbuf *out)
 
 const char *cli_change_path(const struct cli_change *c, const char *path)
 {
-    CLEANUP(strbuf_done) struct strbuf whole = {0};
     if (!path || path[0] == '/')
         return path;
-    strbuf_printf(&whole, "%s%s", c->folder, path);
-    return arena_text(c->arena, strbuf_span(&whole));
+    return arena_printf(c->arena, "%s%s", c->folder, path);
 }
 
 /* Resolves a reference into *ret_text, which is NULL if an optional reference is missing. Only
@@ -352,7 +351,7 @@ static bool cli_change_send(struct cli_change *c, const struct config_file_item 
                             struct cli_change_object *o)
 {
     const struct object_kind *kind = item->kind;
-    void *request = object_value_new(kind->request, c->arena);
+    void *request = rpc_message_new(c->arena, kind->request);
     if (!cli_change_build(c, item, o))
         return false;
     if (o->now)

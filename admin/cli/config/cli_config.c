@@ -124,7 +124,7 @@ int cli_config_read_groups(struct cli_command *command, struct arena *arena,
     for (size_t i = 0; all && i < all->n_groups; i++) {
         const Admin__Group *from = all->groups[i];
         Admin__GroupRequest *to = cli_config_append(&last, from->name, arena)->group =
-            object_value_new(&admin__group_request__descriptor, arena);
+            RPC_MESSAGE_NEW(arena, admin__group_request);
         to->name = from->name;
         to->nodes = arena_zeroed(arena, from->n_nodes * sizeof(char *));
         for (; to->n_nodes < from->n_nodes; to->n_nodes++)

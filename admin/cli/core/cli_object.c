@@ -14,6 +14,7 @@
 #include "proto/rpc/object/kinds_ldap.h"
 #include "proto/rpc/object/kinds_telephony.h"
 #include "proto/rpc/object/object_value.h"
+#include "proto/rpc/rpc_message.h"
 #include "proto/rpc/rpc_notice.h"
 
 enum { OBJECT_COLUMNS_MAX = 64, OBJECT_PROMPT_SIZE = 128 };
@@ -111,7 +112,7 @@ static void *verb_request(const struct cli_command *command,
                           const struct cli_object_input *input, struct arena *arena)
 {
     const struct object_kind *kind = command->verb->data;
-    void *request = object_value_new(kind->request, arena);
+    void *request = rpc_message_new(arena, kind->request);
 
     if (command->arg_count > 0)
         *object_value_name(request) = arena_text(arena, span_text(command->args[0]));

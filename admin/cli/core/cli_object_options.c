@@ -9,14 +9,13 @@
 #include "base/util/cleanup.h"
 #include "proto/http/data_image.h"
 #include "proto/rpc/object/object_value.h"
+#include "proto/rpc/rpc_message.h"
 
 enum { OPTION_FILE_MAX = 256 * 1024, OPTION_SECRETS = OBJECT_SECRET | OBJECT_PASSWORD };
 
 static const char *option_join(struct arena *arena, const char *first, const char *second)
 {
-    CLEANUP(strbuf_done) struct strbuf text = {0};
-    strbuf_printf(&text, "%s%s", first, second);
-    return arena_text(arena, strbuf_span(&text));
+    return arena_printf(arena, "%s%s", first, second);
 }
 
 const char *cli_object_options_name(const struct object_field *field, struct arena *arena)
@@ -195,7 +194,7 @@ int cli_object_options_read(const struct cli_command *command, const struct obje
     int rc = 0;
 
     *ret_input = (struct cli_object_input){
-        .object = object_value_new(kind->type, arena),
+        .object = rpc_message_new(arena, kind->type),
         .fields = arena_zeroed(arena, (kind->field_count + 1) * sizeof(char *))};
     if (is_new)
         rc = option_set(ret_input, "name", span_text(command->args[0]), arena);

@@ -12,6 +12,7 @@
 #include "base/util/arena.h"
 #include "base/util/cleanup.h"
 #include "base/util/mem.h"
+#include "proto/rpc/rpc_message.h"
 
 enum {
     ROWS_A_CALL = 500,
@@ -71,8 +72,7 @@ static void import_add(struct import_state *s, const struct table_reader *table)
     if (!import_check_name(s, table->line, user))
         return;
     s->row_bytes += table->cells[0].size + table->cells[1].size;
-    Admin__ImportRow *row = arena_zeroed(&s->arena, sizeof(*row));
-    admin__import_row__init(row);
+    Admin__ImportRow *row = RPC_MESSAGE_NEW(&s->arena, admin__import_row);
     row->line = (uint32_t)table->line;
     row->user = user;
     row->password = arena_text(&s->arena, table->cells[1]);

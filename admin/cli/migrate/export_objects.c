@@ -10,6 +10,7 @@
 #include "base/util/err.h"
 #include "proto/rpc/object/kinds_ldap.h"
 #include "proto/rpc/object/kinds_telephony.h"
+#include "proto/rpc/rpc_message.h"
 
 /* The import of one row. */
 struct objects_item {
@@ -147,7 +148,7 @@ static bool objects_store(struct objects_item *item)
         (void)hashmap_set(&item->o->planned, strbuf_span(&key), item->o);
         return true;
     }
-    void *request = object_value_new(kind->request, &item->arena);
+    void *request = rpc_message_new(&item->arena, kind->request);
     *object_value_name(request) = *object_value_name(item->row.object);
     *(void **)object_value_at(request, "object") = item->row.object;
     *(char ***)object_value_at(request, "fields") = item->row.fields;

@@ -14,6 +14,7 @@
 #include "presenced/admin/v1/job.rpc.h"
 #include "proto/rpc/object/kinds_directory.h"
 #include "proto/rpc/object/object_value.h"
+#include "proto/rpc/rpc_message.h"
 
 #define BULK_WHERE                                                                             \
     {"where", "FIELD=PATTERN",                                                                 \
@@ -35,8 +36,7 @@ static bool cli_bulk_read_query(const struct cli_command *command, struct arena 
             cli_output_error("--where home_cluster=true", "--where needs FIELD=PATTERN");
             return false;
         }
-        Admin__UserCondition *condition =
-            object_value_new(&admin__user_condition__descriptor, arena);
+        Admin__UserCondition *condition = RPC_MESSAGE_NEW(arena, admin__user_condition);
         condition->negate = equals[-1] == '!';
         condition->field = arena_text(arena, span_of(text, strcspn(text, "!=")));
         for (char *c = strchr(condition->field, '-'); c; c = strchr(c, '-'))
@@ -121,7 +121,7 @@ static int cli_bulk_export(struct cli_command *command)
 {
     CLEANUP(arena_done) struct arena arena = {0};
     const struct rpc_signature *method = command->verb->data;
-    void *request = object_value_new(method->in, &arena);
+    void *request = rpc_message_new(&arena, method->in);
     const char *path = command->args[0];
     size_t rows = 0;
     if (!cli_bulk_read_query(command, &arena, object_value_at(request, "where"),

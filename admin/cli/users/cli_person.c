@@ -13,6 +13,7 @@
 #include "presenced/admin/v1/sip.rpc.h"
 #include "proto/rpc/object/object_value.h"
 #include "proto/rpc/rpc_json.h"
+#include "proto/rpc/rpc_message.h"
 #include "proto/rpc/rpc_status.h"
 
 enum { PERSON_LOGIN_ROWS = 15 };
@@ -113,7 +114,7 @@ static void person_add_part(struct cli_command *command, const struct person_par
 {
     CLEANUP(arena_done) struct arena arena = {0};
     CLEANUP(cli_client_reply_done) struct cli_reply reply = {0};
-    ProtobufCMessage *request = object_value_new(part->method->in, &arena);
+    ProtobufCMessage *request = rpc_message_new(&arena, part->method->in);
     const bool is_calendar = part->print == person_print_calendar;
 
     if (is_calendar && !(p->entry->calendar_presence && p->has_history))

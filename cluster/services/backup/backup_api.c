@@ -14,6 +14,7 @@
 #include "cluster/services/core/services_propose.h"
 #include "cluster/services/repository/repository_catalog.h"
 #include "presenced/admin/v1/backup.pb-c.h"
+#include "proto/rpc/rpc_message.h"
 
 enum { API_TRIES_MAX = 5 }; /* a node may write the state at the same time */
 
@@ -37,7 +38,7 @@ void backup_api_status(struct rpc_call *call, const Admin__BackupStatusRequest *
         if (!state)
             continue;
         Admin__BackupScheduleStatus *s =
-            object_value_new(&admin__backup_schedule_status__descriptor, &call->arena);
+            RPC_MESSAGE_NEW(&call->arena, admin__backup_schedule_status);
         s->name = state->name;
         s->location = state->location;
         s->enabled = schedules[i]->enabled;

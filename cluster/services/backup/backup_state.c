@@ -7,6 +7,7 @@
 #include "cluster/services/backup/backup_plan.h"
 #include "cluster/services/object/outbound_proxy.h"
 #include "cluster/services/repository/repository_catalog.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/read/read.h"
 
 enum { STATE_CLUSTER_ID_SIZE = 8 /* bytes in a folder's name */, STATE_SKEW_S = 60 };
@@ -24,7 +25,6 @@ size_t backup_state_schedules(const struct statedb_view *view, struct arena *are
 static char *state_location(const struct statedb_view *view,
                             const Admin__BackupSchedule *schedule, struct arena *arena)
 {
-    CLEANUP(strbuf_done) struct strbuf text = {0};
     char digits[2 * STATE_CLUSTER_ID_SIZE];
     READ_OWNED Store__ClusterRow *row = NULL;
     if (read_cluster(view, &row) != 1)
@@ -32,9 +32,8 @@ static char *state_location(const struct statedb_view *view,
     const struct span id = hex_write(
         span_first(span_of(row->cluster_id.data, row->cluster_id.len), STATE_CLUSTER_ID_SIZE),
         digits);
-    strbuf_printf(&text, "%.*s/%s-%.*s", target_name_size(schedule->target), schedule->target,
-                  schedule->name, SPAN_ARG(id));
-    return arena_text(arena, strbuf_span(&text));
+    return arena_printf(arena, "%.*s/%s-%.*s", target_name_size(schedule->target),
+                        schedule->target, schedule->name, SPAN_ARG(id));
 }
 
 Admin__BackupState *backup_state_read(const struct statedb_view *view,
@@ -52,7 +51,7 @@ Admin__BackupState *backup_state_read(const struct statedb_view *view,
         *ret_is_stored = is_stored;
     if (is_stored)
         return stored;
-    Admin__BackupState *state = object_value_new(kinds_backup_state.type, arena);
+    Admin__BackupState *state = rpc_message_new(arena, kinds_backup_state.type);
     state->name = schedule->name;
     state->version = rc == 1 ? stored->version : 0;
     state->run_count = rc == 1 ? stored->run_count : 0;
@@ -73,7 +72,7 @@ const char *backup_state_folder(const Admin__BackupState *state)
 void backup_state_queue(Admin__BackupState *state, const char *backup, struct arena *arena)
 {
     char name[REPOSITORY_CATALOG_NAME_SIZE];
-    Admin__BackupRun *run = object_value_new(&admin__backup_run__descriptor, arena);
+    Admin__BackupRun *run = RPC_MESSAGE_NEW(arena, admin__backup_run);
     run->is_verification = backup != NULL;
     if (!backup) {
         /* Names must differ, even for two backups in one second or from two clocks. */

@@ -7,6 +7,7 @@
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/core/services_task.h"
 #include "presenced/admin/v1/backup.rpc.h"
+#include "proto/rpc/rpc_message.h"
 
 /* One call; in its arena. */
 struct upload_download {
@@ -52,8 +53,7 @@ static void download_answer_list(struct rpc_call *call)
             silent_nodes[answer.n_silent_nodes++] = c->nodes[i].name;
     answer.uploads = arena_zeroed(&arena, c->count * sizeof(void *));
     for (size_t i = 0; i < c->count;) {
-        Admin__BackupUpload *upload = arena_zeroed(&arena, sizeof(*upload));
-        admin__backup_upload__init(upload);
+        Admin__BackupUpload *upload = RPC_MESSAGE_NEW(&arena, admin__backup_upload);
         upload->id = c->copies[i].id;
         upload->n_nodes = upload_census_group(c, i);
         upload->nodes = arena_zeroed(&arena, upload->n_nodes * sizeof(char *));

@@ -2,9 +2,9 @@
 #include "cluster/services/config/host_port.h"
 
 #include "base/net/name_lookup.h"
-#include "base/util/cleanup.h"
 #include "base/util/decimal.h"
 #include "base/util/strbuf.h"
+#include "proto/rpc/rpc_message.h"
 
 #define HOST_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-:"
 
@@ -27,8 +27,7 @@ Peering__Endpoint *host_port_parse(const char *text, struct arena *arena)
     }
     if (host.size > 2 && text[0] == '[' && host.ptr[host.size - 1] == ']')
         host = span_of(text + 1, host.size - 2);
-    Peering__Endpoint *endpoint = arena_zeroed(arena, sizeof(*endpoint));
-    peering__endpoint__init(endpoint);
+    Peering__Endpoint *endpoint = RPC_MESSAGE_NEW(arena, peering__endpoint);
     endpoint->host = arena_text(arena, host);
     endpoint->port = (uint32_t)port;
     return host.size > 0 && host_port_is_host(endpoint->host) && port > 0 && port <= UINT16_MAX
@@ -46,7 +45,5 @@ size_t host_port_candidates(const Peering__Endpoint *endpoint, const char *ret_h
 
 char *host_port_format(const char *host, uint32_t port, struct arena *arena)
 {
-    CLEANUP(strbuf_done) struct strbuf text = {0};
-    strbuf_printf(&text, strchr(host, ':') ? "[%s]:%u" : "%s:%u", host, (unsigned)port);
-    return arena_text(arena, strbuf_span(&text));
+    return arena_printf(arena, strchr(host, ':') ? "[%s]:%u" : "%s:%u", host, (unsigned)port);
 }

@@ -5,11 +5,11 @@
 #include <stdio.h>
 
 #include "base/sys/failed_read.h"
-#include "base/util/cleanup.h"
 #include "base/util/strbuf.h"
 #include "base/util/utf8.h"
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/core/services_context.h"
+#include "proto/rpc/rpc_message.h"
 
 void check_report_add(struct check_report *report, const char *id, Admin__Finding__State state,
                       const char *fix, const char *format, ...)
@@ -28,8 +28,7 @@ void check_report_add(struct check_report *report, const char *id, Admin__Findin
         state = MAX(state, CHECK_REPORT_WARN);
         fix = "check one family at a time";
     }
-    Admin__Finding *finding = arena_zeroed(arena, sizeof(*finding));
-    admin__finding__init(finding);
+    Admin__Finding *finding = RPC_MESSAGE_NEW(arena, admin__finding);
     finding->id = UNCONST(id);
     finding->family = arena_text(arena, span_of(id, strcspn(id, ".")));
     finding->state = state;
@@ -42,11 +41,8 @@ void check_report_add(struct check_report *report, const char *id, Admin__Findin
 
 void check_report_add_unreadable(struct check_report *report, const char *family)
 {
-    CLEANUP(strbuf_done) struct strbuf id = {0};
-
-    strbuf_printf(&id, "%s.unreadable", family);
-    check_report_add(report, arena_text(&report->arena, strbuf_span(&id)), CHECK_REPORT_FAIL,
-                     "presencectl cluster status",
+    check_report_add(report, arena_printf(&report->arena, "%s.unreadable", family),
+                     CHECK_REPORT_FAIL, "presencectl cluster status",
                      "the check is incomplete: " FAILED_READ_TEXT);
 }
 

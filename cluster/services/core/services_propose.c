@@ -8,6 +8,7 @@
 #include "base/util/mem.h"
 #include "cluster/cluster.h"
 #include "cluster/services/core/services_context.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/apply/refusal.h"
 #include "replication/raft/command.h"
 #include "replication/raft/level.h"
@@ -207,9 +208,8 @@ static void pending_call_reply(int rc, const Store__Result *result, void *arg)
 void services_propose_expect(struct rpc_call *call, Store__Precondition__Kind kind,
                              const char *name, uint64_t version)
 {
-    Store__Precondition *expected = arena_zeroed(&call->arena, sizeof(*expected));
+    Store__Precondition *expected = RPC_MESSAGE_NEW(&call->arena, store__precondition);
 
-    store__precondition__init(expected);
     expected->kind = kind;
     expected->name = UNCONST(name);
     expected->version = version;

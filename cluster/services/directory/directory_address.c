@@ -10,6 +10,7 @@
 #include "cluster/services/directory/phone_credential.h"
 #include "proto/auth/address.h"
 #include "proto/rpc/object/kinds_ldap.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/apply/user/apply_address.h"
 #include "replication/read/read.h"
 #include "replication/read/read_device_password.h"
@@ -27,8 +28,6 @@ const char *directory_address_derive(const struct statedb_view *view,
                                      const Admin__EndUser *user, bool is_uri,
                                      const char *domain, struct arena *arena)
 {
-    CLEANUP(strbuf_done) struct strbuf text = {0};
-
     if (is_uri && user->directory_uri[0])
         return directory_user_fold_address(span_text(user->directory_uri), arena);
     const char *id = directory_user_fold_id(span_text(user->name), arena);
@@ -36,8 +35,7 @@ const char *directory_address_derive(const struct statedb_view *view,
         domain = directory_domain_default(view, arena);
     if (!id || !domain)
         return NULL;
-    strbuf_printf(&text, "%s@%s", id, domain);
-    return arena_text(arena, strbuf_span(&text));
+    return arena_printf(arena, "%s@%s", id, domain);
 }
 
 /* Whether a name is the address, however it is spelled. */
@@ -206,12 +204,11 @@ bool directory_address_stage(struct object_edit *edit)
         return false;
     /* A sync has no field `address`, and its IDs are those of the directory. */
     if (strstr(user->address, "\\40") && !edit->is_sync) {
-        CLEANUP(strbuf_done) struct strbuf text = {0};
-        strbuf_printf(&text,
-                      "the user ID %s has an @, so its IM address is %s; for another address, "
-                      "set the field address",
-                      user->name, user->address);
-        edit->warning = arena_text(edit->arena, strbuf_span(&text));
+        edit->warning = arena_printf(
+            edit->arena,
+            "the user ID %s has an @, so its IM address is %s; for another address, "
+            "set the field address",
+            user->name, user->address);
     }
     return true;
 }
@@ -238,7 +235,7 @@ void directory_address_finish(struct object_edit *edit)
         return;
     cluster_settings_get(&settings, edit->view);
     edit->op->former_key = arena_text(&batch->arena, span_text(former->address));
-    edit->op->rename = object_value_new(&store__user_rename__descriptor, &batch->arena);
+    edit->op->rename = RPC_MESSAGE_NEW(&batch->arena, store__user_rename);
     edit->op->rename->forward_s = settings.rename_forward_ms / 1000;
 
     directory_address_update_objects(edit->view, batch, former->address, user->address);

@@ -14,6 +14,7 @@
 #include "cluster/services/directory/directory_user_rpc.h"
 #include "cluster/services/directory/phone_credential.h"
 #include "proto/auth/search_words.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/read/read_source.h"
 
 static bool change_apply_template(struct object_edit *edit, Admin__EndUser *user)
@@ -52,7 +53,7 @@ static bool change_has_good_password(struct object_edit *edit, const Admin__EndU
 static Store__Person *change_person(const struct object_edit *edit, struct arena *arena)
 {
     static const char *const sources[] = {"display_name", "first_name", "last_name", "mail"};
-    Store__Person *person = object_value_new(&store__person__descriptor, arena);
+    Store__Person *person = RPC_MESSAGE_NEW(arena, store__person);
     char **targets[] = {&person->name, &person->given, &person->family, &person->email};
     struct search_words words = {0};
     bool is_changed = false;
@@ -74,7 +75,7 @@ static Store__Person *change_person(const struct object_edit *edit, struct arena
 static Store__ObjectAccount *change_account(const struct object_edit *edit, struct arena *arena)
 {
     const Admin__EndUser *user = edit->object, *former = edit->former;
-    Store__ObjectAccount *account = object_value_new(&store__object_account__descriptor, arena);
+    Store__ObjectAccount *account = RPC_MESSAGE_NEW(arena, store__object_account);
 
     account->sets_disabled = !former || former->disabled != user->disabled;
     account->is_disabled = user->disabled;

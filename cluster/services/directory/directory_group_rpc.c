@@ -10,6 +10,7 @@
 #include "cluster/services/core/services_propose.h"
 #include "cluster/services/directory/directory_account.h"
 #include "presenced/admin/v1/contact_group.rpc.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/apply/refusal.h"
 #include "replication/raft/command.h"
 #include "replication/read/read_contact_group.h"
@@ -21,8 +22,7 @@ enum { GROUP_PAGE_MAX = 1000, GROUP_SHOWN_MAX = 200 };
 
 static Admin__ContactGroup *group_make(struct arena *arena, const Store__ContactGroupRow *row)
 {
-    Admin__ContactGroup *group = arena_zeroed(arena, sizeof(*group));
-    admin__contact_group__init(group);
+    Admin__ContactGroup *group = RPC_MESSAGE_NEW(arena, admin__contact_group);
     group->name = arena_text(arena, span_text(row->options->name));
     group->directory = arena_text(arena, span_text(row->options->directory));
     group->members = row->member_count;

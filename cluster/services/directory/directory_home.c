@@ -236,9 +236,6 @@ struct directory_home_servers directory_home_servers(const struct directory_home
 
 const char *directory_home_text(const struct directory_home *home, struct arena *arena)
 {
-    CLEANUP(strbuf_done) struct strbuf text = {0};
-
-    strbuf_printf(&text, "the user's home cluster is %s%s", home->peer->name,
-                  home->is_reachable ? "" : ", which is unreachable");
-    return arena_text(arena, strbuf_span(&text));
+    return arena_printf(arena, "the user's home cluster is %s%s", home->peer->name,
+                        home->is_reachable ? "" : ", which is unreachable");
 }

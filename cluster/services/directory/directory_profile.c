@@ -5,6 +5,7 @@
 #include "base/util/utf8.h"
 #include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/directory/directory_user.h"
+#include "proto/auth/address.h"
 #include "replication/read/read.h"
 #include "replication/read/read_item.h"
 #include "replication/read/read_peer.h"
@@ -39,7 +40,7 @@ bool directory_profile_may_see(const struct statedb_view *view, struct span owne
                                struct span reader)
 {
     const enum cluster_settings_visibility visibility = directory_profile_visibility(view);
-    const struct span user = span_first(reader, span_index(reader, '/'));
+    const struct span user = address_bare_of(reader);
 
     if (visibility == CLUSTER_SETTINGS_VISIBILITY_OFF)
         return false;
@@ -108,13 +109,10 @@ static char *profile_cut(struct span text, struct arena *arena)
 struct span directory_profile_full_name(struct arena *arena, const char *display_name,
                                         const char *first_name, const char *last_name)
 {
-    CLEANUP(strbuf_done) struct strbuf name = {0};
-
     if (display_name[0] || (!first_name[0] && !last_name[0]))
         return span_text(display_name);
-    strbuf_printf(&name, "%s%s%s", first_name, first_name[0] && last_name[0] ? " " : "",
-                  last_name);
-    return arena_copy(arena, strbuf_span(&name));
+    return span_text(arena_printf(arena, "%s%s%s", first_name,
+                                  first_name[0] && last_name[0] ? " " : "", last_name));
 }
 
 bool directory_profile_overrides_vcard(const struct statedb_view *view)

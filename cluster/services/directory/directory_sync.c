@@ -90,13 +90,11 @@ bool directory_sync_find_doubts(const struct statedb_view *view, const Admin__En
 const char *directory_sync_spare_address(const Admin__EndUser *user, const char *word,
                                          struct arena *arena)
 {
-    CLEANUP(strbuf_done) struct strbuf text = {0};
     const struct span address = span_text(user->address);
 
-    strbuf_printf(&text, "%.*s.%s-%.*s@%.*s", SPAN_ARG(directory_user_local_part(address)),
-                  word, DIRECTORY_SYNC_TAG_DIGITS, user->uuid,
-                  SPAN_ARG(address_domain_of(address)));
-    return arena_text(arena, strbuf_span(&text));
+    return arena_printf(
+        arena, "%.*s.%s-%.*s@%.*s", SPAN_ARG(directory_user_local_part(address)), word,
+        DIRECTORY_SYNC_TAG_DIGITS, user->uuid, SPAN_ARG(address_domain_of(address)));
 }
 
 void directory_sync_set_aside(Admin__EndUser *user, const char *address,
@@ -125,12 +123,9 @@ bool directory_sync_is_named_after(const char *team, const char *group)
 
 const char *directory_sync_spare_team(const char *group, const char *tag, struct arena *arena)
 {
-    CLEANUP(strbuf_done) struct strbuf name = {0};
-
-    strbuf_printf(
-        &name, "%.*s (%.8s)",
+    return arena_printf(
+        arena, "%.*s (%.8s)",
         SPAN_ARG(utf8_cut(span_text(group), APPLY_TEAM_NAME_MAX - sizeof(" (12345678)"))), tag);
-    return arena_text(arena, strbuf_span(&name));
 }
 
 /* ---- The brake -------------------------------------------------------------------------- */

@@ -13,6 +13,7 @@
 #include "cluster/services/directory/directory_user_rpc.h"
 #include "presenced/admin/v1/team.rpc.h"
 #include "proto/rpc/object/kinds_scim.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/apply/chat/apply_room_team.h"
 #include "replication/apply/refusal.h"
 #include "replication/apply/user/apply_team.h"
@@ -30,8 +31,7 @@ static Admin__Team *team_make(struct rpc_call *call, struct span name,
 {
     struct arena *arena = &call->arena;
     static const Store__ArchivePolicy standard = STORE__ARCHIVE_POLICY__INIT;
-    Admin__Team *team = arena_zeroed(arena, sizeof(*team));
-    admin__team__init(team);
+    Admin__Team *team = RPC_MESSAGE_NEW(arena, admin__team);
     team->team = arena_text(arena, name);
     team->users = row->user_count;
     READ_EACH (read_team_rooms, it, services_context_view(call), team->team, NULL)
@@ -40,8 +40,7 @@ static Admin__Team *team_make(struct rpc_call *call, struct span name,
     team->role = arena_text(arena, span_text(row->role));
     team->ldap_groups = arena_zeroed(arena, (row->n_links + 1) * sizeof(void *));
     for (size_t i = 0; i < row->n_links; i++) {
-        Admin__TeamGroup *group = arena_zeroed(arena, sizeof(*group));
-        admin__team_group__init(group);
+        Admin__TeamGroup *group = RPC_MESSAGE_NEW(arena, admin__team_group);
         group->directory = arena_text(arena, span_text(row->links[i]->directory));
         group->name = arena_text(arena, span_text(row->links[i]->cn));
         group->ldap_id = arena_text(arena, span_text(row->links[i]->ldap_id));
@@ -399,8 +398,7 @@ static void directory_team_rpc_unlink(struct rpc_call *call,
         team_warn(call, "the team's users keep its role, also when they leave the unlinked "
                         "groups; presencectl team role TEAM none ends it");
     change.team = request->team;
-    change.unlink = arena_zeroed(&call->arena, sizeof(*change.unlink));
-    store__team_link__init(change.unlink);
+    change.unlink = RPC_MESSAGE_NEW(&call->arena, store__team_link);
     change.unlink->directory = request->directory;
     services_propose_expect(call, STORE__PRECONDITION__KIND__TEAM, request->team,
                             request->version);
@@ -434,8 +432,7 @@ static void directory_team_rpc_set_role(struct rpc_call *call,
     change.team = request->team;
     services_propose_expect(call, STORE__PRECONDITION__KIND__TEAM, request->team,
                             request->version);
-    change.role = arena_zeroed(&call->arena, sizeof(*change.role));
-    store__user_role__init(change.role);
+    change.role = RPC_MESSAGE_NEW(&call->arena, store__user_role);
     if (!is_none)
         change.role->role = request->role;
     team_begin_steps(call, change);
@@ -527,8 +524,7 @@ static void directory_team_rpc_list_users(struct rpc_call *call,
                    &rc) {
             if (!team_page_takes(&page, it.user))
                 continue;
-            Admin__TeamUser *user = arena_zeroed(page.arena, sizeof(*user));
-            admin__team_user__init(user);
+            Admin__TeamUser *user = RPC_MESSAGE_NEW(page.arena, admin__team_user);
             user->user = arena_text(page.arena, it.user);
             page.last = user->user;
             page.items[page.count++] = user;

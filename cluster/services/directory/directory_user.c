@@ -209,7 +209,6 @@ struct span directory_user_local_part(struct span name)
 
 const char *directory_user_fold_address(struct span name, struct arena *arena)
 {
-    CLEANUP(strbuf_done) struct strbuf text = {0};
     const struct span local = directory_user_local_part(name);
     const char *folded = local.size < name.size ? directory_user_fold_id(local, arena) : NULL;
     struct address_part storage;
@@ -217,8 +216,7 @@ const char *directory_user_fold_address(struct span name, struct arena *arena)
 
     if (!folded || address_domain(span_from(name, local.size + 1), &storage, &domain) < 0)
         return NULL;
-    strbuf_printf(&text, "%s@%.*s", folded, SPAN_ARG(domain));
-    return arena_text(arena, strbuf_span(&text));
+    return arena_printf(arena, "%s@%.*s", folded, SPAN_ARG(domain));
 }
 
 struct span directory_user_unescape(struct span name, struct arena *arena)
@@ -461,10 +459,9 @@ enum rpc_role directory_user_role(const struct statedb_view *view, struct span u
 char *directory_user_full_name(const Admin__EndUser *entry, const Store__Person *person,
                                struct arena *arena)
 {
-    CLEANUP(strbuf_done) struct strbuf name = {0};
     if (person && person->name[0])
         return arena_text(arena, span_text(person->name));
-    strbuf_printf(&name, "%s%s%s", entry->first_name,
-                  entry->first_name[0] && entry->last_name[0] ? " " : "", entry->last_name);
-    return arena_text(arena, strbuf_span(&name));
+    return arena_printf(arena, "%s%s%s", entry->first_name,
+                        entry->first_name[0] && entry->last_name[0] ? " " : "",
+                        entry->last_name);
 }

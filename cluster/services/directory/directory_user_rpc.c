@@ -25,6 +25,7 @@
 #include "cluster/services/object/object_edit.h"
 #include "cluster/services/object/object_rpc.h"
 #include "presenced/admin/v1/admin.rpc.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/apply/refusal.h"
 #include "replication/raft/command.h"
 #include "replication/read/read.h"
@@ -41,14 +42,13 @@ static Admin__User *user_make(struct rpc_call *call, struct span name,
 {
     const struct statedb_view *view = services_context_view(call);
     struct arena *arena = &call->arena;
-    Admin__User *user = arena_zeroed(arena, sizeof(*user));
+    Admin__User *user = RPC_MESSAGE_NEW(arena, admin__user);
     Admin__EndUser *entry = NULL;
 
     if (directory_user_of_account(view, name, row, arena, &entry) != 1)
         return NULL;
     const enum login_reason state =
         directory_login_state(directory_login_facts(entry, row), policy);
-    admin__user__init(user);
     user->user = arena_text(arena, name);
     user->is_disabled = row->is_disabled;
     user->created_us = row->first_created_us ? row->first_created_us : row->created_us;
@@ -189,16 +189,14 @@ struct user_change {
 Store__UserPut *directory_user_rpc_row(struct arena *arena, Store__UserPut__Mode mode,
                                        const char *user, const struct password_hash *password)
 {
-    Store__UserPut *row = arena_zeroed(arena, sizeof(*row));
-    store__user_put__init(row);
+    Store__UserPut *row = RPC_MESSAGE_NEW(arena, store__user_put);
     row->mode = mode;
     row->user = arena_text(arena, span_text(user));
     row->verifiers = arena_zeroed(arena, SCRAM_VERIFIER_KINDS * sizeof(void *));
     for (size_t i = 0; i < SCRAM_VERIFIER_KINDS; i++) {
         const struct scram_verifier *from = &password->verifiers[i];
         const size_t key_size = scram_verifier_key_size(from->kind);
-        Store__Verifier *to = arena_zeroed(arena, sizeof(*to));
-        store__verifier__init(to);
+        Store__Verifier *to = RPC_MESSAGE_NEW(arena, store__verifier);
         to->kind = (Store__Verifier__Kind)from->kind;
         to->iterations = from->iterations;
         to->salt.len = from->salt_size;

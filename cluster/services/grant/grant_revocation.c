@@ -79,11 +79,10 @@ static Store__ObjectOp *revocation_stage(struct object_batch *batch, char *name,
 /* Stages a second row, for key sync. Its name sorts newest first. */
 static void revocation_stage_recent(struct object_batch *batch, Admin__TokenRevocation *row)
 {
-    CLEANUP(strbuf_done) struct strbuf name = {0};
     row->revoked_ms = monoclock_wall_us() / 1000;
-    strbuf_printf(&name, REVOCATION_RECENT "%016" PRIx64 " %s%s%s %s", ~row->revoked_ms,
-                  row->token_id, row->login_id, row->address, row->client_id);
-    row->name = arena_text(&batch->arena, strbuf_span(&name));
+    row->name = arena_printf(&batch->arena, REVOCATION_RECENT "%016" PRIx64 " %s%s%s %s",
+                             ~row->revoked_ms, row->token_id, row->login_id, row->address,
+                             row->client_id);
     object_batch_put(batch, &kinds_oauth_revocation, row, OBJECT_BATCH_PUT)->row->expires_us =
         (row->revoked_ms + REVOCATION_RECENT_MS) * 1000;
 }

@@ -10,6 +10,7 @@
 #include "base/net/name_lookup.h"
 #include "base/util/hex.h"
 #include "cluster/services/config/node_config.h"
+#include "proto/rpc/rpc_message.h"
 
 enum { ILS_KEY_SIZE = 32, ILS_ITERATIONS = 100000 };
 
@@ -115,7 +116,7 @@ Peering__IlsHello *ils_auth_hello(const Admin__IlsConfig *config, const Peering_
                                   const struct bytestream *stream, enum ils_auth_side side,
                                   struct arena *arena)
 {
-    Peering__IlsHello *hello = object_value_new(&peering__ils_hello__descriptor, arena);
+    Peering__IlsHello *hello = RPC_MESSAGE_NEW(arena, peering__ils_hello);
     uint8_t *proof = arena_zeroed(arena, ILS_KEY_SIZE);
 
     hello->version = ILS_STORE_VERSION;

@@ -138,7 +138,7 @@ static void *ils_client_copy(const ProtobufCMessage *message, struct arena *aren
 
     rpc_message_pack(message, &packed);
     void *copy = ils_message_unpack(message->descriptor, strbuf_span(&packed), arena);
-    return copy ? copy : object_value_new(message->descriptor, arena);
+    return copy ? copy : rpc_message_new(arena, message->descriptor);
 }
 
 struct ils_client *ils_client_open(struct services_context *services,

@@ -17,8 +17,7 @@ Peering__IlsSnapshot *ils_merge_snapshot(const struct ils_network *network, bool
                                          struct arena *arena)
 {
     CLEANUP(strbuf_wipe) struct strbuf packed = {0};
-    Peering__IlsSnapshot *snapshot =
-        object_value_new(&peering__ils_snapshot__descriptor, arena);
+    Peering__IlsSnapshot *snapshot = RPC_MESSAGE_NEW(arena, peering__ils_snapshot);
 
     snapshot->clusters = arena_zeroed(arena, network->count * sizeof(void *));
     for (size_t i = 0; i < network->count && snapshot->n_clusters < ILS_STORE_CLUSTERS_MAX;
@@ -26,7 +25,7 @@ Peering__IlsSnapshot *ils_merge_snapshot(const struct ils_network *network, bool
         const Peering__IlsCluster *row = network->rows[i];
         if (!ils_merge_is_advertised(network, row, is_for_hub))
             continue;
-        Peering__IlsCluster *entry = object_value_new(kinds_ils_cluster.type, arena);
+        Peering__IlsCluster *entry = rpc_message_new(arena, kinds_ils_cluster.type);
         entry->member = object_value_clone(row->member, arena);
         if (!is_for_hub)
             entry->member->keys = arena_text(arena, SPAN(""));

@@ -13,6 +13,7 @@
 #include "cluster/services/ils/ils_message.h"
 #include "cluster/services/object/object_store.h"
 #include "proto/rpc/object/object_rules.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/replica.h"
 
 enum { ILS_WAIT_MAX_S = 24 * 3600 };
@@ -225,7 +226,7 @@ static void ils_methods_fetch(struct rpc_call *call, const ProtobufCMessage *req
     while (answer.n_pages < ask->n_pages && size < ILS_STORE_PAGE_SIZE_MAX) {
         const uint32_t number = ask->pages[answer.n_pages];
         const Peering__IlsPage *stored = NULL;
-        Peering__IlsPage *page = object_value_new(kinds_ils_page.type, &call->arena);
+        Peering__IlsPage *page = rpc_message_new(&call->arena, kinds_ils_page.type);
         page->number = number;
         if (OBJECT_READ(ils_methods_view(call), kinds_ils_page,
                         span_text(ils_store_page_name(number, cluster, &call->arena)),

@@ -19,6 +19,7 @@
 #include "proto/rpc/object/kinds_directory.h"
 #include "proto/rpc/object/kinds_oauth.h"
 #include "proto/rpc/object/kinds_sso.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/replica.h"
 
 enum {
@@ -121,7 +122,7 @@ static bool ils_publisher_list_pages(const struct ils_directory *directory,
             continue;
         if (size >= ILS_STORE_PAGE_SIZE_MAX)
             return true;
-        Peering__IlsPage *page = object_value_new(kinds_ils_page.type, arena);
+        Peering__IlsPage *page = rpc_message_new(arena, kinds_ils_page.type);
         page->number = i;
         page->entries = arena_text(arena, strbuf_span(&directory->pages[i]));
         size += directory->pages[i].size;

@@ -211,17 +211,15 @@ static void ils_setup_joined(void *answer, const char *why, void *arg)
 
 static void ils_setup_left(void *answer, const char *why, void *arg)
 {
-    CLEANUP(strbuf_done) struct strbuf notice = {0};
     const struct ils_setup *setup = arg;
     struct object_edit *edit = setup->edit;
 
     if (answer) {
         ils_client_close(setup->client);
     } else {
-        strbuf_printf(&notice, "%s%s%s was not told (%s): run presencectl ils remove there",
-                      edit->notice ? edit->notice : "", edit->notice ? "; " : "", setup->name,
-                      why);
-        edit->notice = arena_text(edit->arena, strbuf_span(&notice));
+        edit->notice = arena_printf(
+            edit->arena, "%s%s%s was not told (%s): run presencectl ils remove there",
+            edit->notice ? edit->notice : "", edit->notice ? "; " : "", setup->name, why);
     }
     if (--*setup->open_count == 0)
         object_rpc_proceed(setup->call, true);

@@ -9,6 +9,7 @@
 #include "cluster/services/ils/ils_directory.h"
 #include "cluster/services/object/object_store.h"
 #include "proto/rpc/object/kinds_telephony.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/replica.h"
 
 enum { ILS_STATUS_HOMES_NAMED = 10 };
@@ -42,8 +43,7 @@ Admin__IlsClusterStatus *ils_status_describe(const struct ils_network *network,
     CLEANUP(strbuf_done) struct strbuf reason = {0};
     const Peering__IlsCluster *neighbour = ils_status_neighbour(network, row);
     const Peering__IlsMember *member = row->member;
-    Admin__IlsClusterStatus *status =
-        object_value_new(&admin__ils_cluster_status__descriptor, arena);
+    Admin__IlsClusterStatus *status = RPC_MESSAGE_NEW(arena, admin__ils_cluster_status);
 
     if (neighbour != row && neighbour->error[0])
         strbuf_printf(&reason, "its data comes through %s, which is unreachable",
@@ -68,7 +68,7 @@ Admin__IlsClusterStatus *ils_status_describe(const struct ils_network *network,
 
 Admin__IlsClusterList *ils_status_list(const struct ils_network *network, struct arena *arena)
 {
-    Admin__IlsClusterList *list = object_value_new(&admin__ils_cluster_list__descriptor, arena);
+    Admin__IlsClusterList *list = RPC_MESSAGE_NEW(arena, admin__ils_cluster_list);
 
     if (!network->own)
         return list;

@@ -88,7 +88,7 @@ Peering__IlsCluster *ils_store_with_member(const Peering__IlsCluster *row,
                                            struct arena *arena)
 {
     Peering__IlsCluster *copy =
-        row ? object_value_clone(row, arena) : object_value_new(kinds_ils_cluster.type, arena);
+        row ? object_value_clone(row, arena) : rpc_message_new(arena, kinds_ils_cluster.type);
 
     copy->name = object_rules_fold(span_text(member->cluster_id), arena);
     copy->member = object_value_clone(member, arena);
@@ -143,10 +143,7 @@ uint64_t ils_store_page_digest(const Peering__IlsMember *member, size_t number)
 
 char *ils_store_page_name(size_t number, const char *cluster, struct arena *arena)
 {
-    CLEANUP(strbuf_done) struct strbuf name = {0};
-
-    strbuf_printf(&name, "%02zx/%s", number, cluster);
-    return arena_text(arena, strbuf_span(&name));
+    return arena_printf(arena, "%02zx/%s", number, cluster);
 }
 
 static void ils_store_stage_page(struct object_batch *batch, const char *cluster, size_t number,

@@ -17,7 +17,7 @@ size_t job_journal_size(const struct job_journal *journal)
 Admin__JobChange *job_journal_add(struct job_journal *journal, Admin__JobChange__Kind kind,
                                   const char *name, struct arena *arena)
 {
-    Admin__JobChange *change = object_value_new(&admin__job_change__descriptor, arena);
+    Admin__JobChange *change = RPC_MESSAGE_NEW(arena, admin__job_change);
 
     if (journal->count == journal->capacity) {
         journal->capacity = journal->capacity * 2 + 16;
@@ -69,7 +69,7 @@ static bool journal_is_changed(const struct object_edit *edit,
 static void journal_note_fields(Admin__JobChange *change, const struct object_edit *edit)
 {
     const ProtobufCMessageDescriptor *type = edit->kind->type;
-    void *former = object_value_new(type, edit->arena);
+    void *former = rpc_message_new(edit->arena, type);
 
     change->fields = arena_zeroed(edit->arena, type->n_fields * sizeof(uint32_t));
     change->digests = arena_zeroed(edit->arena, type->n_fields * sizeof(uint64_t));

@@ -18,6 +18,7 @@
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/object/object_edit.h"
 #include "proto/rpc/object/kinds_directory.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/apply/refusal.h"
 #include "replication/raft/command.h"
 #include "replication/read/read.h"
@@ -79,7 +80,7 @@ void job_run_report(struct job_run *run, struct job_item item, const char *kind,
     va_end(arguments);
 
     struct arena *arena = &run->report_arena;
-    Admin__JobReportLine *line = object_value_new(&admin__job_report_line__descriptor, arena);
+    Admin__JobReportLine *line = RPC_MESSAGE_NEW(arena, admin__job_report_line);
     line->line = item.line;
     line->subject = job_printable(arena, item.subject, JOB_LINE_SUBJECT_MAX);
     line->kind = arena_text(arena, span_text(kind));

@@ -6,6 +6,7 @@
 #include "base/sys/monoclock.h"
 #include "base/util/utc_time.h"
 #include "base/util/utf8.h"
+#include "proto/rpc/rpc_message.h"
 
 enum { JOB_NAME_SIZE = 96, JOB_SUBJECT_MAX = 256 };
 
@@ -23,7 +24,7 @@ static char *job_chunk_name(char *buffer, const char *id, const char *part, uint
 Admin__Job *job_store_new(const char *type, const char *subject, const char *submitted_by,
                           struct arena *arena)
 {
-    Admin__Job *job = object_value_new(kinds_ldap_job.type, arena);
+    Admin__Job *job = rpc_message_new(arena, kinds_ldap_job.type);
     job->submitted_us = wallclock_us();
     char time[UTC_TIME_SIZE];
     job->name = arena_zeroed(arena, JOB_NAME_SIZE);
@@ -34,7 +35,7 @@ Admin__Job *job_store_new(const char *type, const char *subject, const char *sub
     job->state = arena_text(arena, SPAN(JOB_QUEUED));
     job->subject = arena_text(arena, utf8_cut(span_text(subject), JOB_SUBJECT_MAX));
     job->submitted_by = arena_text(arena, span_text(submitted_by));
-    job->checkpoint = object_value_new(&admin__job_checkpoint__descriptor, arena);
+    job->checkpoint = RPC_MESSAGE_NEW(arena, admin__job_checkpoint);
     return job;
 }
 

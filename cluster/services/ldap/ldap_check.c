@@ -87,9 +87,7 @@ static void ldap_check_servers(struct check_report *c, const struct ldap_check_t
 
 static const char *ldap_check_join(struct arena *arena, const char *start, const char *name)
 {
-    CLEANUP(strbuf_done) struct strbuf text = {0};
-    strbuf_printf(&text, "%s %s", start, name);
-    return arena_text(arena, strbuf_span(&text));
+    return arena_printf(arena, "%s %s", start, name);
 }
 
 static void ldap_check_last_sync(struct check_report *c, const struct statedb_view *view,

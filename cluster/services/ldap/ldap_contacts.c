@@ -5,6 +5,7 @@
 #include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/directory/directory_profile.h"
 #include "cluster/services/ldap/ldap_teams.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/raft/command.h"
 #include "replication/read/read_contact_group.h"
 #include "replication/read/read_cursor.h"
@@ -25,10 +26,9 @@ Store__ContactGroupChange *ldap_contacts_change(const Admin__LdapDirectory *dire
                                                 const char *name, size_t user_max,
                                                 struct arena *arena)
 {
-    Store__ContactGroupChange *change =
-        object_value_new(&store__contact_group_change__descriptor, arena);
+    Store__ContactGroupChange *change = RPC_MESSAGE_NEW(arena, store__contact_group_change);
     change->id = contacts_id(directory, name);
-    change->options = object_value_new(&store__contact_group_options__descriptor, arena);
+    change->options = RPC_MESSAGE_NEW(arena, store__contact_group_options);
     change->options->name = arena_text(arena, span_text(name));
     change->options->directory = directory->name;
     change->options->is_shared = change->options->has_presence = true;
@@ -41,8 +41,7 @@ Store__ContactGroupChange *ldap_contacts_change(const Admin__LdapDirectory *dire
 void ldap_contacts_join(Store__ContactGroupChange *change, char *user, char *name,
                         struct arena *arena)
 {
-    Store__ContactGroupMember *member =
-        object_value_new(&store__contact_group_member__descriptor, arena);
+    Store__ContactGroupMember *member = RPC_MESSAGE_NEW(arena, store__contact_group_member);
     member->user = user;
     member->name = name;
     change->joining[change->n_joining++] = member;

@@ -10,6 +10,7 @@
 #include "cluster/services/ldap/ldap_audit.h"
 #include "cluster/services/ldap/ldap_links.h"
 #include "cluster/services/ldap/ldap_teams.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/apply/user/apply_team.h"
 #include "replication/raft/command.h"
 #include "replication/read/read_team.h"
@@ -109,7 +110,7 @@ static void groups_note_member(struct groups_step *step, struct hashmap *changes
     struct arena *arena = &step->sync->run->scratch;
     Store__TeamChange *change = hashmap_find(changes, span_text(team));
     if (!change) {
-        change = object_value_new(&store__team_change__descriptor, arena);
+        change = RPC_MESSAGE_NEW(arena, store__team_change);
         change->team = arena_text(arena, span_text(team));
         change->joining = change->leaving =
             arena_zeroed(arena, GROUPS_STEP_USERS * sizeof(char *));

@@ -165,14 +165,14 @@ void ldap_rename_replace(struct ldap_sync *s, const Admin__EndUser *former)
 
 const char *ldap_rename_former_address(const Admin__EndUser *user, struct arena *arena)
 {
-    CLEANUP(strbuf_done) struct strbuf tag = {0}, address = {0};
+    CLEANUP(strbuf_done) struct strbuf tag = {0};
 
     strbuf_printf(&tag, ".left-%.*s@", DIRECTORY_SYNC_TAG_DIGITS, user->uuid);
     const char *at = strstr(user->address, tag.data);
     if (!at)
         return NULL;
-    strbuf_printf(&address, "%.*s@%s", (int)(at - user->address), user->address, at + tag.size);
-    return arena_text(arena, strbuf_span(&address));
+    return arena_printf(arena, "%.*s@%s", (int)(at - user->address), user->address,
+                        at + tag.size);
 }
 
 static void change_leaver(struct ldap_sync *s, const struct ldap_rename_change *change,

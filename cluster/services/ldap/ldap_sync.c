@@ -18,6 +18,7 @@
 #include "cluster/services/ldap/ldap_teams.h"
 #include "cluster/services/ldap/ldap_users.h"
 #include "cluster/services/ldap/ldap_values.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/apply/user/apply_team.h"
 
 Admin__LdapSyncState *ldap_sync_state(const struct statedb_view *view,
@@ -28,7 +29,7 @@ Admin__LdapSyncState *ldap_sync_state(const struct statedb_view *view,
     if (OBJECT_READ(view, kinds_ldap_sync_state, span_text(directory->uuid), arena, &state) ==
         1)
         return state;
-    state = object_value_new(kinds_ldap_sync_state.type, arena);
+    state = rpc_message_new(arena, kinds_ldap_sync_state.type);
     state->name = directory->uuid;
     return state;
 }

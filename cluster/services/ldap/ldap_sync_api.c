@@ -19,9 +19,7 @@ enum { SYNC_FUTURE_US = 60000000 }; /* beyond any difference between good clocks
 static char *sync_lock(const Admin__LdapDirectory *directory, bool is_dry_run,
                        struct arena *arena)
 {
-    CLEANUP(strbuf_done) struct strbuf lock = {0};
-    strbuf_printf(&lock, "%s/%s", is_dry_run ? "preview" : "sync", directory->uuid);
-    return arena_text(arena, strbuf_span(&lock));
+    return arena_printf(arena, "%s/%s", is_dry_run ? "preview" : "sync", directory->uuid);
 }
 
 /* The directory's sync or preview that has not ended, or NULL. */

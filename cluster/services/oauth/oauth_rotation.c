@@ -22,6 +22,7 @@
 #include "proto/auth/jwt/jwt_key.h"
 #include "proto/rpc/object/kinds_oauth.h"
 #include "proto/rpc/object/kinds_telephony.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/read/read.h"
 #include "replication/replica.h"
 
@@ -210,7 +211,7 @@ void oauth_rotation_close(void *state)
 static Admin__OauthKey *rotation_describe(struct rpc_call *call, const Admin__TokenKey *row)
 {
     static const char *const uses[] = {"signing", "encryption", "session"};
-    Admin__OauthKey *key = object_value_new(&admin__oauth_key__descriptor, &call->arena);
+    Admin__OauthKey *key = RPC_MESSAGE_NEW(&call->arena, admin__oauth_key);
     const Admin__TelephonyCluster *source = NULL;
     key->id = row->name;
     key->use = rpc_call_text(call, uses[row->role % OAUTH_KEY_ROLES]);

@@ -7,6 +7,7 @@
 #include "base/util/hex.h"
 #include "base/util/mem.h"
 #include "cluster/services/object/object_store.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/raft/command.h"
 
 void object_batch_done(struct object_batch *batch)
@@ -26,7 +27,7 @@ static size_t batch_size(const struct object_batch *batch)
 static Store__ObjectOp *batch_add(struct object_batch *batch, const struct object_kind *kind,
                                   struct span name, Store__ObjectOp__Mode mode)
 {
-    Store__ObjectOp *op = object_value_new(&store__object_op__descriptor, &batch->arena);
+    Store__ObjectOp *op = RPC_MESSAGE_NEW(&batch->arena, store__object_op);
 
     op->mode = mode;
     op->kind = kind->id;
@@ -72,7 +73,7 @@ static void *batch_append(struct arena *arena, const void *items, size_t *count,
 void object_batch_index(struct object_batch *batch, Store__ObjectOp *op, uint32_t index,
                         const char *value, bool is_unique)
 {
-    Store__ObjectKey *entry = object_value_new(&store__object_key__descriptor, &batch->arena);
+    Store__ObjectKey *entry = RPC_MESSAGE_NEW(&batch->arena, store__object_key);
 
     entry->index = index;
     entry->value = arena_text(&batch->arena, span_text(value));
@@ -92,7 +93,7 @@ static void batch_link_value(struct object_batch *batch, Store__ObjectOp *op,
                            field->flags & OBJECT_UNIQUE);
     if (!field->refers)
         return;
-    Store__ObjectReference *to = object_value_new(&store__object_reference__descriptor, arena);
+    Store__ObjectReference *to = RPC_MESSAGE_NEW(arena, store__object_reference);
     to->kind = field->refers;
     to->key = object_store_key(object_kind_by_id(field->refers), value, arena);
     op->row->references = batch_append(arena, op->row->references, &op->row->n_references, to);
@@ -109,7 +110,7 @@ Store__ObjectOp *object_batch_put(struct object_batch *batch, const struct objec
     ProtobufCMessage *data = object_value_clone(object, arena);
 
     op->expected_version = mode == OBJECT_BATCH_CREATE ? 0 : *object_value_version(object);
-    op->row = object_value_new(&store__object_row__descriptor, arena);
+    op->row = RPC_MESSAGE_NEW(arena, store__object_row);
     op->row->name = arena_text(arena, name);
     op->row->uuid = uuid.size || !kind->noun ? arena_text(arena, uuid) : batch_new_uuid(arena);
     for (size_t i = 0; i < COUNT_OF(in_row); i++)

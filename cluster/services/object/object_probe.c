@@ -10,6 +10,7 @@
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/object/object_rpc.h"
+#include "proto/rpc/rpc_message.h"
 
 struct object_probe *object_probe_begin(struct rpc_call *call, const struct object_kind *kind)
 {
@@ -43,8 +44,7 @@ bool object_probe_step(struct object_probe *probe, const char *name, bool is_pas
     (void)vsnprintf(text, sizeof(text), format, arguments);
     va_end(arguments);
     utf8_repair(text);
-    Admin__ConnectionTestStep *step =
-        object_value_new(&admin__connection_test_step__descriptor, arena);
+    Admin__ConnectionTestStep *step = RPC_MESSAGE_NEW(arena, admin__connection_test_step);
     step->server = arena_text(arena, span_text(probe->server));
     step->name = UNCONST(name);
     step->is_passed = is_passed;

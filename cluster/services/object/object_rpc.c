@@ -116,7 +116,7 @@ void *object_rpc_public(struct rpc_call *call, const struct object_kind *kind,
     copy->n_unknown_fields = 0; /* fields of a later version may be secrets */
     rpc_message_pack(copy, &bytes);
     if (rpc_message_unpack(kind->type, strbuf_span(&bytes), &call->arena, &copy) < 0)
-        copy = object_value_new(kind->type, &call->arena);
+        copy = rpc_message_new(&call->arena, kind->type);
     if (hooks->complete)
         hooks->complete(services_context_of(call), copy, &call->arena);
     return copy;
@@ -223,7 +223,7 @@ static void object_call_list(struct rpc_call *call, const ProtobufCMessage *requ
                       err_name(rc));
         return;
     }
-    void *list = object_value_new(kind->list, &call->arena);
+    void *list = rpc_message_new(&call->arena, kind->list);
     memcpy(object_value_at(list, "objects"), &page.objects, sizeof(page.objects));
     *object_value_count_at(list, "objects") = page.count;
     if (page.has_more)
@@ -337,7 +337,7 @@ static struct object_request object_request_of(struct rpc_call *call,
 
     memcpy(&r.object, object_value_at(call->request, "object"), sizeof(r.object));
     if (!r.object)
-        r.object = object_value_new(kind->type, &call->arena);
+        r.object = rpc_message_new(&call->arena, kind->type);
     if (!r.name[0])
         r.name = *object_value_name(r.object);
     return r;
@@ -542,10 +542,9 @@ size_t object_rpc_methods(const struct object_kind *kind, struct arena *arena,
     const size_t count = object_kind_is_singleton(kind) ? 2 : OBJECT_RPC_METHODS_MAX;
 
     for (size_t i = 0; i < count; i++) {
-        CLEANUP(strbuf_done) struct strbuf path = {0};
-        strbuf_printf(&path, "/presenced.admin.v1.%s/%s", kind->service, methods[i].path);
         ret_methods[i] = methods[i];
-        ret_methods[i].path = arena_text(arena, strbuf_span(&path));
+        ret_methods[i].path =
+            arena_printf(arena, "/presenced.admin.v1.%s/%s", kind->service, methods[i].path);
         ret_methods[i].data = kind;
     }
     return count;

@@ -12,6 +12,7 @@
 #include "proto/rpc/object/kinds_phone.h"
 #include "proto/rpc/object/kinds_sso.h"
 #include "proto/rpc/object/object_rules.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/read/read_peer.h"
 
 enum { HOME_HOSTS_MAX = 1024, HOME_NODES_SIZE_MAX = 4096 /* bytes */ };
@@ -73,7 +74,7 @@ Peering__HomeInfo *peer_home_own(const struct statedb_view *view, struct arena *
 
     if (!identity)
         return NULL;
-    Peering__HomeInfo *own = object_value_new(&peering__home_info__descriptor, arena);
+    Peering__HomeInfo *own = RPC_MESSAGE_NEW(arena, peering__home_info);
     own->nodes = arena_zeroed(arena, (identity->n_endpoints + 1) * sizeof(void *));
     for (size_t i = identity->n_endpoints; i > 0; i--)
         if (identity->endpoints[i - 1]->ports &&

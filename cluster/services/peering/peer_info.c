@@ -10,6 +10,7 @@
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/directory/topology.h"
 #include "proto/auth/address.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/raft/command.h"
 #include "replication/read/read.h"
 #include "replication/read/read_node.h"
@@ -65,8 +66,7 @@ Peering__ClusterInfo *peer_info_own(const struct statedb_view *view, struct aren
 
     if (!b.identity || read_cluster(view, &cluster) != 1)
         return NULL;
-    b.info = arena_zeroed(arena, sizeof(*b.info));
-    peering__cluster_info__init(b.info);
+    b.info = RPC_MESSAGE_NEW(arena, peering__cluster_info);
     b.info->authority = b.identity->certificate;
     b.info->domains = arena_zeroed(arena, INFO_DOMAINS_MAX * sizeof(void *));
     b.info->endpoints = arena_zeroed(arena, INFO_ENDPOINTS_MAX * sizeof(void *));
@@ -102,8 +102,7 @@ Peering__Endpoint *peer_info_endpoint(const struct node_config *node, struct are
     Peering__Endpoint *endpoint = host_port_parse(node->peering.advertise, arena);
 
     if (!endpoint) {
-        endpoint = arena_zeroed(arena, sizeof(*endpoint));
-        peering__endpoint__init(endpoint);
+        endpoint = RPC_MESSAGE_NEW(arena, peering__endpoint);
         endpoint->host =
             arena_text(arena, span_text(is_wildcard ? node->addresses[0] : address));
         endpoint->port = node->listeners.peering.port;
@@ -118,9 +117,8 @@ Peering__Endpoint *peer_info_endpoint(const struct node_config *node, struct are
 Peering__ClientPorts *peer_info_ports(const struct node_config *node,
                                       const Peering__Endpoint *endpoint, struct arena *arena)
 {
-    Peering__ClientPorts *ports = arena_zeroed(arena, sizeof(*ports));
+    Peering__ClientPorts *ports = RPC_MESSAGE_NEW(arena, peering__client_ports);
 
-    peering__client_ports__init(ports);
     ports->client_host = endpoint->client_host;
     ports->peering_port = endpoint->port;
     ports->sip = info_port(&node->listeners.sip);
@@ -203,8 +201,7 @@ Peering__Authorities *peer_info_authorities(const struct statedb_view *view,
     if (!identity)
         return NULL;
     const struct read_peer_list all = read_peer_all(view, arena);
-    Peering__Authorities *own = arena_zeroed(arena, sizeof(*own));
-    peering__authorities__init(own);
+    Peering__Authorities *own = RPC_MESSAGE_NEW(arena, peering__authorities);
     own->next = identity->next_certificate;
     own->trusted = arena_zeroed(arena, (2 * all.count + 1) * sizeof(*own->trusted));
     for (size_t i = 0; i < all.count; i++) {

@@ -7,6 +7,7 @@
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/peering/peer_info.h"
 #include "proto/rpc/object/object_value.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/read/read_peer.h"
 #include "replication/replica.h"
 
@@ -26,14 +27,14 @@ static uint64_t mesh_digest(const char *authority)
 
 static Peering__Mesh *mesh_new_list(struct arena *arena)
 {
-    Peering__Mesh *list = object_value_new(&peering__mesh__descriptor, arena);
+    Peering__Mesh *list = RPC_MESSAGE_NEW(arena, peering__mesh);
     list->peers = arena_zeroed(arena, READ_PEER_COUNT_MAX * sizeof(void *));
     return list;
 }
 
 static Peering__MeshPeer *mesh_add_peer(Peering__Mesh *list, char *name, struct arena *arena)
 {
-    Peering__MeshPeer *peer = object_value_new(&peering__mesh_peer__descriptor, arena);
+    Peering__MeshPeer *peer = RPC_MESSAGE_NEW(arena, peering__mesh_peer);
     peer->name = name;
     return list->peers[list->n_peers++] = peer;
 }
@@ -165,8 +166,7 @@ static void mesh_add_links(struct mesh_builder *b, size_t near_count)
     mesh->links = arena_zeroed(b->arena, near_count * mesh->n_clusters * sizeof(void *));
     for (size_t i = 0; i < near_count; i++)
         for (size_t k = i + 1; k < mesh->n_clusters; k++) {
-            Admin__PeerMeshLink *link =
-                object_value_new(&admin__peer_mesh_link__descriptor, b->arena);
+            Admin__PeerMeshLink *link = RPC_MESSAGE_NEW(b->arena, admin__peer_mesh_link);
             link->one = mesh->clusters[i];
             link->other = mesh->clusters[k];
             link->state = UNCONST(mesh_link_state(&b->clusters[i], &b->clusters[k]));
@@ -177,8 +177,7 @@ static void mesh_add_links(struct mesh_builder *b, size_t near_count)
 Admin__PeerMesh *peer_mesh_of(const Store__PeeringRow *identity, const char *name,
                               Store__PeerRow *const *peers, size_t count, struct arena *arena)
 {
-    struct mesh_builder b = {.mesh = object_value_new(&admin__peer_mesh__descriptor, arena),
-                             .arena = arena};
+    struct mesh_builder b = {.mesh = RPC_MESSAGE_NEW(arena, admin__peer_mesh), .arena = arena};
     const Peering__Mesh *own = mesh_list_of(peers, count, arena);
     const Peering__MeshPeer *named = NULL;
 
@@ -211,7 +210,7 @@ Admin__PeerMesh *peer_mesh_read(const struct statedb_view *view, struct arena *a
     const struct read_peer_list all = read_peer_all(view, &rows);
 
     if (!identity || !info || all.count == 0)
-        return object_value_new(&admin__peer_mesh__descriptor, arena);
+        return RPC_MESSAGE_NEW(arena, admin__peer_mesh);
     return peer_mesh_of(identity, info->name, all.rows, all.count, arena);
 }
 

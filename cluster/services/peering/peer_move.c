@@ -7,6 +7,7 @@
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/peering/peer_home.h"
 #include "cluster/services/peering/peer_mesh.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/apply/refusal.h"
 #include "replication/apply/user/apply_pubsub.h"
 #include "replication/apply/user/pubsub_privilege.h"
@@ -62,8 +63,7 @@ static Admin__UserMove *moves_describe(const struct statedb_view *view, struct s
 
     if (!peer || (size_t)row->state >= COUNT_OF(states))
         return NULL;
-    Admin__UserMove *move = arena_zeroed(arena, sizeof(*move));
-    admin__user_move__init(move);
+    Admin__UserMove *move = RPC_MESSAGE_NEW(arena, admin__user_move);
     move->user = arena_text(arena, user);
     move->peer = peer->name;
     move->state = UNCONST(is_lost ? "lost" : states[row->state]);

@@ -6,6 +6,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/utc_time.h"
 #include "cluster/services/core/check_report.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/read/read_peer.h"
 
 /* By Comparison.Kind. */
@@ -32,8 +33,7 @@ static void peer_report_add(Admin__Peer *peer, const Peering__ComparisonReport *
         const Peering__Correction *from = report->corrections[i];
         if ((size_t)from->kind >= COUNT_OF(peer_report_kinds))
             continue;
-        Admin__PeerCorrection *to = arena_zeroed(arena, sizeof(*to));
-        admin__peer_correction__init(to);
+        Admin__PeerCorrection *to = RPC_MESSAGE_NEW(arena, admin__peer_correction);
         to->kind = UNCONST(peer_report_kinds[from->kind]);
         to->is_at_peer = is_at_peer;
         to->count = from->count;
@@ -43,8 +43,7 @@ static void peer_report_add(Admin__Peer *peer, const Peering__ComparisonReport *
     }
     if (!report->lost_until_us)
         return;
-    Admin__PeerLoss *loss = arena_zeroed(arena, sizeof(*loss));
-    admin__peer_loss__init(loss);
+    Admin__PeerLoss *loss = RPC_MESSAGE_NEW(arena, admin__peer_loss);
     loss->is_at_peer = is_at_peer;
     loss->from_us = report->lost_from_us;
     loss->until_us = report->lost_until_us;

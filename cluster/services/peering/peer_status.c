@@ -11,6 +11,7 @@
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/peering/peer_mesh.h"
 #include "cluster/services/peering/peer_report.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/read/read.h"
 #include "replication/read/read_peer.h"
 #include "replication/replica.h"
@@ -61,11 +62,10 @@ Admin__Peer *peer_status_of(const struct statedb_view *view, const Store__PeerRo
                             struct arena *arena)
 {
     CLEANUP(strbuf_done) struct strbuf digits = {0};
-    Admin__Peer *peer = arena_zeroed(arena, sizeof(*peer));
+    Admin__Peer *peer = RPC_MESSAGE_NEW(arena, admin__peer);
     const Store__PeerQueueRow *queue = read_peer_queue(view, row->id, arena);
     uint8_t fingerprint[CLUSTER_CA_FINGERPRINT_SIZE] = {0};
 
-    admin__peer__init(peer);
     peer->name = row->name;
     peer->state = arena_text(arena, span_text(status_state(view, row, queue)));
     peer->error = row->error;
@@ -110,8 +110,7 @@ static bool status_add_duplicate(struct span address, void *arg)
         list->next_page_token = list->duplicates[d->max - 1]->address;
         return false;
     }
-    Admin__Duplicate *one = arena_zeroed(d->arena, sizeof(*one));
-    admin__duplicate__init(one);
+    Admin__Duplicate *one = RPC_MESSAGE_NEW(d->arena, admin__duplicate);
     one->address = arena_text(d->arena, address);
     one->is_local = read_peer_home(d->view, address) == 0;
     one->peers = arena_zeroed(d->arena, (d->peers.count + 1) * sizeof(void *));

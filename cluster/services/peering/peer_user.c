@@ -4,11 +4,11 @@
 #include <ctype.h>
 #include <strings.h>
 
-#include "base/util/cleanup.h"
 #include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/directory/directory_home.h"
 #include "cluster/services/directory/directory_profile.h"
 #include "proto/rpc/object/kinds_phone.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/apply/peer/apply_own_entry.h"
 #include "replication/read/read.h"
 #include "replication/read/read_identity.h"
@@ -73,8 +73,7 @@ bool peer_user_needs_login(const Peering__DirectoryEntry *entry)
 static void shared_add(Peering__DirectoryEntry *entry, const char *name, const char *value,
                        struct arena *arena)
 {
-    Peering__Attribute *attribute = arena_zeroed(arena, sizeof(*attribute));
-    peering__attribute__init(attribute);
+    Peering__Attribute *attribute = RPC_MESSAGE_NEW(arena, peering__attribute);
     attribute->name = UNCONST(name);
     attribute->value = UNCONST(value);
     entry->attributes[entry->n_attributes++] = attribute;
@@ -83,13 +82,12 @@ static void shared_add(Peering__DirectoryEntry *entry, const char *name, const c
 static void shared_add_number(Peering__DirectoryEntry *entry, const char *number,
                               struct arena *arena)
 {
-    CLEANUP(strbuf_done) struct strbuf key = {0};
     const struct span digits = directory_home_digits(span_text(number), arena);
 
     if (digits.size == 0 || digits.size > SHARED_DIGITS_MAX || entry->n_keys == SHARED_KEYS_MAX)
         return;
-    strbuf_printf(&key, DIRECTORY_HOME_NUMBER_KEY "%.*s", SPAN_ARG(digits));
-    entry->keys[entry->n_keys++] = arena_text(arena, strbuf_span(&key));
+    entry->keys[entry->n_keys++] =
+        arena_printf(arena, DIRECTORY_HOME_NUMBER_KEY "%.*s", SPAN_ARG(digits));
 }
 
 /* The user for whom the entry was queued, who may have another address by now; or NULL. */
@@ -154,9 +152,8 @@ void peer_user_describe(const struct statedb_view *view, Peering__DirectoryEntry
 
 Admin__EndUser *peer_user_of_entry(const Peering__DirectoryEntry *entry, struct arena *arena)
 {
-    Admin__EndUser *user = arena_zeroed(arena, sizeof(*user));
+    Admin__EndUser *user = RPC_MESSAGE_NEW(arena, admin__end_user);
 
-    admin__end_user__init(user);
     user->name = user->address = arena_text(arena, span_text(entry->address));
     user->disabled = entry->is_hidden;
     for (size_t i = 0; i < entry->n_attributes; i++)

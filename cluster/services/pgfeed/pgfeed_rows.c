@@ -3,6 +3,7 @@
 
 #include "proto/archive/message_content.h"
 #include "proto/archive/message_text.h"
+#include "proto/auth/address.h"
 #include "proto/http/http_params.h"
 
 #define ROWS_UPLOAD_PATH "/upload/"
@@ -43,11 +44,6 @@ static struct span rows_joined(struct pgfeed_rows *rows, const char *first, cons
     strbuf_add_text(&rows->scratch, between);
     strbuf_add_text(&rows->scratch, last);
     return rows_text(rows, arena_text(&rows->arena, strbuf_span(&rows->scratch)));
-}
-
-static struct span rows_bare(const char *address)
-{
-    return span_of(address, strcspn(address, "/"));
 }
 
 static struct span rows_payload(const Store__ComplianceRow *row)
@@ -182,14 +178,14 @@ static void rows_add_room_message(struct pgfeed_rows *rows, const struct rows_me
     strbuf_add(&rows->rooms, room);
     strbuf_add_text(&rows->rooms, row->is_room_persistent ? "\tpersistent\n" : "\tad-hoc\n");
     for (size_t i = 0; rows->has_recipient_rows && i < row->n_users; i++)
-        if (!span_is(rows_bare(row->from), row->users[i]))
+        if (!span_is(address_bare_of(span_text(row->from)), row->users[i]))
             rows_add_jm(rows, m, m->nick_jid, rows_text(rows, row->users[i]), true);
 }
 
 static bool rows_is_for_local_user(const Store__ComplianceRow *row)
 {
     for (size_t i = 0; i < row->n_users; i++)
-        if (span_is(rows_bare(row->to), row->users[i]))
+        if (span_is(address_bare_of(span_text(row->to)), row->users[i]))
             return true;
     return false;
 }
@@ -203,7 +199,8 @@ void pgfeed_rows_add(struct pgfeed_rows *rows, const Store__ComplianceRow *row,
         const bool is_groupchat =
             row->room[0] && row->type == STORE__COMPLIANCE_ROW__TYPE__GROUPCHAT;
         /* A room on another server sends a copy to each occupant. */
-        const bool is_copy = is_groupchat && !span_is(rows_bare(row->to), row->room);
+        const bool is_copy =
+            is_groupchat && !span_is(address_bare_of(span_text(row->to)), row->room);
         rows_add_jm(rows, &m, m.from, m.to, is_copy);
         if (is_groupchat && !is_copy)
             rows_add_room_message(rows, &m);

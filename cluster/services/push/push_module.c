@@ -11,6 +11,7 @@
 #include "cluster/services/push/push_provider.h"
 #include "presenced/admin/v1/push.rpc.h"
 #include "proto/auth/web_push.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/replica.h"
 
 /* ---- Apps ------------------------------------------------------------------------------- */
@@ -107,8 +108,7 @@ static Admin__PushDeviceList *push_find_devices(struct rpc_call *call,
     if (!user)
         return NULL;
     struct push_device_list *found = arena_zeroed(&call->arena, sizeof(*found));
-    Admin__PushDeviceList *list =
-        object_value_new(&admin__push_device_list__descriptor, &call->arena);
+    Admin__PushDeviceList *list = RPC_MESSAGE_NEW(&call->arena, admin__push_device_list);
     *found = push_device_list(replica_view(services_context_of(call)->replica), span_text(user),
                               &call->arena);
     for (size_t i = 0; i < found->count; i++) {

@@ -55,8 +55,7 @@ static int catalog_read_one(struct repository *r, const char *name,
         return rc;
     Admin__BackupSummary *summary = (void *)message;
     if (rc < 0 || !summary) {
-        summary = arena_zeroed(&catalog->arena, sizeof(*summary));
-        admin__backup_summary__init(summary);
+        summary = RPC_MESSAGE_NEW(&catalog->arena, admin__backup_summary);
         summary->taken_us = repository_catalog_time(name);
         summary->error = arena_text(&catalog->arena, span_text(r->target->error));
     }

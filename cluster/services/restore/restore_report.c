@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/services/restore/restore_report.h"
 
-#include "base/util/cleanup.h"
 #include "proto/rpc/object/object_value.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/read/read_peer.h"
 
 static const struct {
@@ -44,13 +44,11 @@ Admin__RestoreReport *restore_report_make(const struct statedb_view *view,
                                           const Store__RestoreRecord *record,
                                           struct arena *arena)
 {
-    CLEANUP(strbuf_done) struct strbuf text = {0};
-    Admin__RestoreReport *report = object_value_new(&admin__restore_report__descriptor, arena);
+    Admin__RestoreReport *report = RPC_MESSAGE_NEW(arena, admin__restore_report);
 
-    strbuf_printf(&text, "%s%s%s", report_states[report_row(record)].text,
-                  record->reason[0] ? ": " : "", record->reason);
     report->state = arena_text(arena, span_text(restore_report_state(record)));
-    report->text = arena_text(arena, strbuf_span(&text));
+    report->text = arena_printf(arena, "%s%s%s", report_states[report_row(record)].text,
+                                record->reason[0] ? ": " : "", record->reason);
     report->hint = arena_text(arena, span_text(report_states[report_row(record)].hint));
     report->backup_us = record->backup_us;
     report->restored_us = record->restored_us;
@@ -63,7 +61,7 @@ Admin__RestoreReport *restore_report_make(const struct statedb_view *view,
     report->waiting_groups = arena_zeroed(arena, (record->n_groups + 1) * sizeof(void *));
     for (size_t i = 0; i < record->n_groups; i++) {
         Admin__RestoreWaitingGroup *group =
-            object_value_new(&admin__restore_waiting_group__descriptor, arena);
+            RPC_MESSAGE_NEW(arena, admin__restore_waiting_group);
         group->name = record->groups[i]->name;
         group->nodes = record->groups[i]->nodes;
         group->n_nodes = record->groups[i]->n_nodes;

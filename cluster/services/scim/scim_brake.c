@@ -19,11 +19,9 @@ static const char *const brake_subjects[DIRECTORY_SYNC_SUBJECTS] = {"users", "gr
 static Admin__ScimLoss *brake_new(const Admin__ScimSource *source, size_t subject,
                                   struct arena *arena)
 {
-    CLEANUP(strbuf_done) struct strbuf name = {0};
     Admin__ScimLoss *loss = OBJECT_NEW(kinds_scim_loss, arena);
 
-    strbuf_printf(&name, "%s/%s", source->uuid, brake_subjects[subject]);
-    loss->name = arena_text(arena, strbuf_span(&name));
+    loss->name = arena_printf(arena, "%s/%s", source->uuid, brake_subjects[subject]);
     return loss;
 }
 

@@ -29,10 +29,7 @@ bool scim_entry_is_owned(const struct scim_request *r, const Admin__EndUser *use
 
 static char *entry_left_key(struct scim_request *r)
 {
-    CLEANUP(strbuf_done) struct strbuf key = {0};
-
-    strbuf_printf(&key, "%s" ENTRY_LEFT, r->source->uuid);
-    return arena_text(&r->arena, strbuf_span(&key));
+    return arena_printf(&r->arena, "%s" ENTRY_LEFT, r->source->uuid);
 }
 
 bool scim_entry_has_left(struct scim_request *r, const Admin__EndUser *user)

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/services/scim/scim_team.h"
 
-#include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "cluster/services/core/services_propose.h"
 #include "cluster/services/directory/directory_sync.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/raft/command.h"
 #include "replication/read/read_team.h"
 
@@ -14,10 +14,7 @@ enum { TEAM_STEP_USERS = 1000, TEAM_SETBACKS_MAX = 3 };
 
 static char *team_directory(struct scim_request *r)
 {
-    CLEANUP(strbuf_done) struct strbuf name = {0};
-
-    strbuf_printf(&name, KINDS_SCIM_LINK "%s", r->source->name);
-    return arena_text(&r->arena, strbuf_span(&name));
+    return arena_printf(&r->arena, KINDS_SCIM_LINK "%s", r->source->name);
 }
 
 /* Fills in the team and returns true if its row has a link to the group. */
@@ -102,7 +99,7 @@ size_t scim_team_count_memberships(struct scim_request *r)
 static Store__TeamLink *team_new_link(const struct scim_team_plan *plan)
 {
     struct scim_request *r = plan->request;
-    Store__TeamLink *link = object_value_new(&store__team_link__descriptor, &r->arena);
+    Store__TeamLink *link = RPC_MESSAGE_NEW(&r->arena, store__team_link);
 
     link->directory = team_directory(r);
     link->ldap_id = plan->group->name;

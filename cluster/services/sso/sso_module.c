@@ -18,6 +18,7 @@
 #include "proto/auth/sso/saml_metadata.h"
 #include "proto/auth/sso/saml_request.h"
 #include "proto/http/http_params.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/replica.h"
 
 #define INVALID(edit, hint, ...)                                                               \
@@ -215,7 +216,7 @@ static void sso_start_test(struct rpc_call *call, const Admin__SsoTestRequest *r
     struct sso_site site;
     if (!provider || !sso_load_site(call, &site))
         return;
-    Admin__SsoTest *test = object_value_new(kinds_sso_test.type, &call->arena);
+    Admin__SsoTest *test = rpc_message_new(&call->arena, kinds_sso_test.type);
     entropy_fill(random, sizeof(random));
     test->name = provider->uuid;
     test->state = arena_text(&call->arena, SPAN("waiting"));

@@ -9,6 +9,7 @@
 #include "cluster/services/ldap/ldap_auth.h"
 #include "cluster/services/sso/sso_site.h"
 #include "proto/rpc/object/kinds_telephony.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/read/read.h"
 
 enum { LOCKOUTS_MAX = 1000 };
@@ -116,7 +117,7 @@ static Admin__Lockouts *lockout_list(const struct statedb_view *view,
 {
     CLEANUP(strbuf_done) struct strbuf summary = {0};
     struct lockout_scan scan = {.view = view, .sso = sso};
-    Admin__Lockouts *list = object_value_new(&admin__lockouts__descriptor, arena);
+    Admin__Lockouts *list = RPC_MESSAGE_NEW(arena, admin__lockouts);
 
     if (lockout_scan_users(&scan, arena) < 0)
         return NULL;
@@ -131,7 +132,7 @@ static Admin__Lockouts *lockout_list(const struct statedb_view *view,
         if (count)
             strbuf_printf(&summary, " would lose %s", lockout_losses[i].text);
         for (size_t k = 0; k < count && list->n_users < LOCKOUTS_MAX; k++) {
-            Admin__Lockout *row = object_value_new(&admin__lockout__descriptor, arena);
+            Admin__Lockout *row = RPC_MESSAGE_NEW(arena, admin__lockout);
             row->user = scan.users[i][k];
             row->loses = UNCONST(lockout_losses[i].code);
             list->users[list->n_users++] = row;

@@ -115,9 +115,7 @@ char **sso_site_endpoints(const struct sso_site *site, const char *path, struct 
 {
     char **urls = arena_zeroed(arena, site->url_count * sizeof(char *));
     for (size_t i = 0; i < site->url_count; i++) {
-        CLEANUP(strbuf_done) struct strbuf url = {0};
-        strbuf_printf(&url, "%s%s", site->urls[i], path);
-        urls[i] = arena_text(arena, strbuf_span(&url));
+        urls[i] = arena_printf(arena, "%s%s", site->urls[i], path);
     }
     return urls;
 }

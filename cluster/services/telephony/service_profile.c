@@ -3,7 +3,6 @@
 
 #include <strings.h>
 
-#include "base/util/cleanup.h"
 #include "cluster/services/directory/topology.h"
 #include "proto/xml/xml_document.h"
 
@@ -127,15 +126,14 @@ static bool profile_check_section(struct object_edit *edit,
 static void profile_clear_default(struct object_edit *edit, const Admin__ServiceProfile *other)
 {
     const Admin__ServiceProfile *former = edit->former;
-    CLEANUP(strbuf_done) struct strbuf notice = {0};
     if (!other->is_default || (former && strcmp(other->uuid, former->uuid) == 0))
         return;
     Admin__ServiceProfile changed = *other;
     changed.is_default = false;
     object_batch_put(edit->batch, edit->kind, &changed, OBJECT_BATCH_REPLACE)->is_required =
         false;
-    strbuf_printf(&notice, "%s is no longer the default profile", other->name);
-    edit->notice = arena_text(edit->arena, strbuf_span(&notice));
+    edit->notice =
+        arena_printf(edit->arena, "%s is no longer the default profile", other->name);
 }
 
 bool service_profile_stage(struct object_edit *edit)

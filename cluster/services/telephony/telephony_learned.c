@@ -14,6 +14,7 @@
 #include "cluster/services/object/object_store.h"
 #include "cluster/services/telephony/telephony_remote.h"
 #include "proto/rpc/object/object_rules.h"
+#include "proto/rpc/rpc_message.h"
 
 enum { LEARNED_OPS_FULL = 400 }; /* a further cluster waits for the next command */
 enum { LEARNED_SERVERS_MAX = 16 };
@@ -39,7 +40,7 @@ void telephony_learned_export(const struct statedb_view *view, Admin__TokenKeyEx
         const Peering__Endpoint *server = ils_directory_server(member);
         if (network.rows[i] == network.own || !server)
             continue;
-        Admin__IlsKeyExport *one = object_value_new(&admin__ils_key_export__descriptor, arena);
+        Admin__IlsKeyExport *one = RPC_MESSAGE_NEW(arena, admin__ils_key_export);
         one->cluster_id = member->cluster_id;
         one->role = member->role;
         one->address = server->client_host;

@@ -10,6 +10,7 @@
 #include "cluster/services/oauth/oauth_sharing.h"
 #include "cluster/services/telephony/telephony_remote.h"
 #include "cluster/services/telephony/telephony_sync.h"
+#include "proto/rpc/rpc_message.h"
 #include "proto/xml/xml_builder.h"
 
 struct person_query {
@@ -28,7 +29,7 @@ static Admin__PersonTelephony *person_query_add(const struct person_query *w, co
 {
     struct arena *arena = &w->person->call->arena;
     Admin__PersonDetails *details = w->person->details;
-    Admin__PersonTelephony *row = object_value_new(&admin__person_telephony__descriptor, arena);
+    Admin__PersonTelephony *row = RPC_MESSAGE_NEW(arena, admin__person_telephony);
     size_t at = details->n_telephony++;
 
     row->cluster = w->cluster->name;
@@ -52,7 +53,7 @@ static Admin__LoginEvent *person_query_event(const struct person_query *w,
                                              const struct xml_node *login)
 {
     struct arena *arena = &w->person->call->arena;
-    Admin__LoginEvent *e = object_value_new(&admin__login_event__descriptor, arena);
+    Admin__LoginEvent *e = RPC_MESSAGE_NEW(arena, admin__login_event);
 
     e->time_us = strtoull(telephony_remote_text(login, "time"), NULL, 10);
     e->first_us = strtoull(telephony_remote_text(login, "first"), NULL, 10);

@@ -109,9 +109,8 @@ static void token_note_failure(struct token_run *run, const telephony_cluster *c
 
 static struct span token_cache_key(struct token_run *run, const telephony_cluster *cluster)
 {
-    CLEANUP(strbuf_done) struct strbuf key = {0};
-    strbuf_printf(&key, "%s %s", cluster->uuid, run->request->address.data);
-    return arena_copy(&run->arena, strbuf_span(&key));
+    return span_text(
+        arena_printf(&run->arena, "%s %s", cluster->uuid, run->request->address.data));
 }
 
 static uint64_t token_cache_index(const struct token_run *run, const telephony_cluster *cluster)

@@ -124,7 +124,7 @@ struct actor_msg *actor_msg_new(enum actor_msg_kind kind)
 struct actor_msg *actor_msg_of_packet(struct packet *p)
 {
     struct actor_msg *n = actor_msg_new(ACTOR_MSG_PACKET);
-    actor_msg_add_user(n, im_bare(p->to));
+    actor_msg_add_user(n, address_bare_of(p->to));
     n->packet = packet_ref(p);
     return n;
 }

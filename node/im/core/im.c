@@ -83,11 +83,6 @@ struct span im_domain(const struct im *im)
     return span_text(im->domain);
 }
 
-struct span im_bare(struct span address)
-{
-    return span_first(address, span_index(address, '/'));
-}
-
 struct span im_resource(struct span address)
 {
     const size_t slash = span_index(address, '/');
@@ -144,7 +139,8 @@ struct span im_actor(const struct im *im, struct span address, char key[IM_PEER_
     if (peer)
         return span_has_prefix(address, SPAN(IM_PEER_KEY_PREFIX)) ? address
                                                                   : im_peer_key(peer, key);
-    return routing_serves(im_view(im), im_domain(im), domain) == 1 ? im_bare(address) : domain;
+    return routing_serves(im_view(im), im_domain(im), domain) == 1 ? address_bare_of(address)
+                                                                   : domain;
 }
 
 struct im_worker *im_worker_for(struct im *im, struct span address)

@@ -16,6 +16,7 @@
 #include "base/util/strbuf.h"
 #include "cluster/services/config/cluster_settings.h"
 #include "node/im/session/session.h"
+#include "proto/auth/address.h"
 #include "replication/read/routing.h"
 
 struct cluster_post;
@@ -79,9 +80,8 @@ struct span im_peer_key(uint64_t peer, char key[IM_PEER_KEY_SIZE]);
  * otherwise its domain or its peer's key. */
 struct span im_actor(const struct im *im, struct span address, char key[IM_PEER_KEY_SIZE]);
 struct im_worker *im_worker_for(struct im *im, struct span address);
-/* Parts of a normalized JID. */
-struct span im_bare(struct span address);
-struct span im_resource(struct span address); /* SPAN_NONE when bare */
+/* Of a normalized JID; SPAN_NONE when it is bare. */
+struct span im_resource(struct span address);
 
 /* Current counts for metrics. Any thread; may be slightly stale. */
 struct im_counts {

@@ -49,7 +49,7 @@ Store__Command *im_command_subscribe(const struct im_worker *w, struct span from
     Store__Subscribe *subscribe = mem_zeroed(1, sizeof(*subscribe));
     store__subscribe__init(subscribe);
     subscribe->from = im_command_text(from);
-    subscribe->to = im_command_text(im_bare(p->to));
+    subscribe->to = im_command_text(address_bare_of(p->to));
     subscribe->kind = kinds[p->kind];
     subscribe->body = im_command_bytes(p->body);
     subscribe->items_max = w->settings.roster_max;

@@ -9,6 +9,7 @@
 #include "base/util/mem.h"
 #include "base/util/span.h"
 #include "base/util/strbuf.h"
+#include "proto/auth/address.h"
 #include "replication/apply/refusal.h"
 #include "replication/read/read_compliance.h"
 #include "replication/read/read_conversation.h"
@@ -58,7 +59,7 @@ static void packet_take_room(const Store__MessageRow *row, struct packet *fields
     if (!row->room)
         return;
     const struct span sent_to = packet_is_message(fields) ? fields->to : fields->origin_id;
-    fields->room = span_first(sent_to, span_index(sent_to, '/'));
+    fields->room = address_bare_of(sent_to);
     fields->nick = packet_optional(row->room->nick);
     fields->holder = row->room->holder;
     fields->is_subject = row->room->is_subject;

@@ -29,7 +29,7 @@ static void recent_changes_forget_oldest(struct recent_changes *r)
     if (d->later)
         d->later->former = NULL;
     else
-        hashmap_remove(&r->departures, im_bare(recent_changes_address(d)));
+        hashmap_remove(&r->departures, address_bare_of(recent_changes_address(d)));
     r->oldest = d->newer;
     if (!r->oldest)
         r->newest = NULL;
@@ -43,7 +43,7 @@ void recent_changes_left(struct recent_changes *r, struct span address, uint64_t
     d->ms = now_ms;
     d->size = address.size;
     memcpy(d->address, address.ptr, address.size);
-    d->former = hashmap_set(&r->departures, im_bare(address), d);
+    d->former = hashmap_set(&r->departures, address_bare_of(address), d);
     if (d->former)
         d->former->later = d;
     if (r->newest)

@@ -330,12 +330,12 @@ bool user_session_blocks(struct user *u, const struct live_session *l,
     user_load_for_turn(u);
     /* Presence and replies would show the user to somebody who is blocked. */
     if (u->has_failed_read && (kind == READ_PRIVACY_PRESENCE_OUT || kind == READ_PRIVACY_IQ) &&
-        !span_equal(im_bare(address), user_name(u)))
+        !span_equal(address_bare_of(address), user_name(u)))
         return true;
     if (hashmap_count(&u->blocks) == 0)
         return user_filters(u, l, kind, address);
     /* XEP-0191: user@domain/resource, user@domain, domain/resource, domain. */
-    const struct span bare = im_bare(address);
+    const struct span bare = address_bare_of(address);
     const struct span domain = routing_domain(address);
     const size_t behind = (size_t)(domain.ptr - address.ptr);
     return hashmap_find(&u->blocks, address) || hashmap_find(&u->blocks, bare) ||
@@ -378,8 +378,8 @@ bool user_hides_from(struct user *u, const struct live_session *l, struct span a
         return false;
     if (is_available || !u->privacy)
         return true;
-    (void)read_roster_stored_item(im_view(u->worker->im), user_name(u), im_bare(address),
-                                  &item);
+    (void)read_roster_stored_item(im_view(u->worker->im), user_name(u),
+                                  address_bare_of(address), &item);
     const uint64_t index = MAX(u->privacy_index, item ? item->index : 0);
     return index <= u->worker->feed.position;
 }

@@ -156,7 +156,8 @@ void hub_contact_received(struct im_worker *w, struct span user, struct presence
         return;
     SLIST_EACH (link, &w->hubs, entry) {
         const struct hashmap *contacts = hashmap_find(&link->contacts, user);
-        struct hub_contact *c = contacts ? hashmap_find(contacts, im_bare(p->from)) : NULL;
+        struct hub_contact *c =
+            contacts ? hashmap_find(contacts, address_bare_of(p->from)) : NULL;
         if (c && p->temporary == PRESENCE_TEMPORARY_END)
             hub_contact_take_answer(c, p);
         else if (c && !p->temporary)

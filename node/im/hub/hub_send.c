@@ -42,7 +42,7 @@ static void hub_send_finish(struct hub_send_call *c, int rc, const char *reason)
 /* Whether the recipient is a local user whose presence the sender may not see. */
 static bool hub_send_is_hidden(struct im_worker *w, const struct packet *p)
 {
-    const struct span from = im_bare(p->from), to = im_bare(p->to);
+    const struct span from = address_bare_of(p->from), to = address_bare_of(p->to);
     READ_OWNED Store__UserRow *account = NULL;
     READ_OWNED Store__RosterRow *row = NULL;
 
@@ -56,7 +56,7 @@ static bool hub_send_is_hidden(struct im_worker *w, const struct packet *p)
 
 static int hub_send_outcome(struct im_worker *w, const struct packet *p)
 {
-    const struct user *u = p ? user_find(w, im_bare(p->to)) : NULL;
+    const struct user *u = p ? user_find(w, address_bare_of(p->to)) : NULL;
     for (const struct live_session *l = u ? u->live_sessions : NULL; l; l = l->next)
         if (live_session_takes_messages(l))
             return HUB_SEND_DELIVERED;
@@ -121,9 +121,9 @@ static void hub_send_spool(struct hub_send_call *c, struct im_worker *w)
 /* Whether it is an error for a resource of a local user that has no session. */
 static bool hub_send_has_no_addressee(struct im_worker *w, const struct packet *p)
 {
-    if (p->kind != PACKET_ERROR || !user_is_enabled(w->im, im_bare(p->to)))
+    if (p->kind != PACKET_ERROR || !user_is_enabled(w->im, address_bare_of(p->to)))
         return false;
-    const struct user *u = user_find(w, im_bare(p->to));
+    const struct user *u = user_find(w, address_bare_of(p->to));
     return !u || !user_live(u, im_resource(p->to));
 }
 
@@ -140,7 +140,7 @@ static void hub_send_transient(struct hub_send_call *c, struct im_worker *w)
         return;
     }
     struct actor_msg *n = actor_msg_new(ACTOR_MSG_PACKET);
-    actor_msg_add_user(n, im_bare(p->to));
+    actor_msg_add_user(n, address_bare_of(p->to));
     n->packet = packet_new(p); /* a copy: p is freed on the hub's thread */
     n->after_index = replica_applied(im_replica(w->im));
     actor_msg_send(w, n);

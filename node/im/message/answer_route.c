@@ -20,7 +20,8 @@ static bool answer_route_recipient(struct answer_route answer, struct live_sessi
 {
     const struct span address = answer.reason ? answer.packet->from : answer.packet->to;
 
-    *ret_to = (struct live_session){.bare = im_bare(address), .resource = im_resource(address)};
+    *ret_to = (struct live_session){.bare = address_bare_of(address),
+                                    .resource = im_resource(address)};
     return ret_to->resource.size && (answer.reason || answer_route_is_answer(answer.packet));
 }
 

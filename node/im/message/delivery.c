@@ -194,7 +194,7 @@ static void delivery_answer_reserve(struct im_worker *w, const struct packet *p,
                                     struct send_marks_mark by)
 {
     struct actor_msg *n = actor_msg_new(ACTOR_MSG_RESERVED);
-    actor_msg_add_user(n, im_bare(p->from));
+    actor_msg_add_user(n, address_bare_of(p->from));
     memcpy(n->sender_id, p->sender_id, PACKET_SENDER_SIZE);
     n->n = p->n;
     n->count = count;
@@ -233,7 +233,7 @@ void delivery_bounce(struct im_worker *w, struct packet *p, const char *reason)
     if (p->kind == PACKET_ERROR || p->kind == PACKET_IQ_RESULT || p->kind == PACKET_IQ_ERROR)
         return; /* never bounce an error or a reply */
     struct actor_msg *n = actor_msg_new(ACTOR_MSG_BOUNCE);
-    actor_msg_add_user(n, im_bare(p->from));
+    actor_msg_add_user(n, address_bare_of(p->from));
     n->packet = packet_ref(p);
     n->reason = reason;
     actor_msg_send(w, n);
@@ -262,7 +262,7 @@ static bool delivery_is_known(struct im_worker *w, struct span user)
 
 bool delivery_early(struct im_worker *w, struct packet *p, uint64_t after_index)
 {
-    struct user *u = user_find(w, im_bare(p->to));
+    struct user *u = user_find(w, address_bare_of(p->to));
     const struct delivery_job job = {.after_index = after_index};
     return u && !user_blocks_packet(u, p) && delivery_hand_out(u, p, &job) == DELIVERY_DONE;
 }
@@ -313,7 +313,8 @@ void delivery_stored_to(struct session *s, struct packet *p)
 void delivery_carbon_to(struct session *s, struct span sender_id, struct packet *p)
 {
     if (p->is_carbon_sent && !p->is_private && s->live.has_carbons &&
-        !span_equal(im_bare(p->to), s->live.bare) && !span_equal(session_info_id(s), sender_id))
+        !span_equal(address_bare_of(p->to), s->live.bare) &&
+        !span_equal(session_info_id(s), sender_id))
         session_output_packet(s, p, PACKET_WRAP_CARBON_SENT, true, false);
 }
 

@@ -90,9 +90,10 @@ static struct early_delivery_copy *early_delivery_find_retracted(const struct se
 
 static uint64_t early_delivery_content(const struct packet *p)
 {
-    return p->id.size ? (hashmap_hash(im_bare(p->from)) * 31 + hashmap_hash(p->id)) * 31 +
-                            read_spool_body_hash(p->body)
-                      : 0;
+    return p->id.size
+               ? (hashmap_hash(address_bare_of(p->from)) * 31 + hashmap_hash(p->id)) * 31 +
+                     read_spool_body_hash(p->body)
+               : 0;
 }
 
 /* The session's copies with this content, or NULL. */
@@ -129,7 +130,7 @@ static bool early_delivery_is_from_former(const struct im_worker *w, const struc
 /* Whether the store drops copies of the sender's messages, because a resumption was refused. */
 static bool early_delivery_may_be_resent(const struct im_worker *w, const struct packet *p)
 {
-    const uint64_t failed_us = read_spool_refused_us(im_view(w->im), im_bare(p->from));
+    const uint64_t failed_us = read_spool_refused_us(im_view(w->im), address_bare_of(p->from));
     return failed_us && p->stamp_us < failed_us + EARLY_DELIVERY_RESEND_US;
 }
 

@@ -76,7 +76,7 @@ static bool inbox_is_addressee(const struct user *u, const struct live_session *
     READ_OWNED Store__RoomOccupantRow *occupant = NULL;
     const struct span to = span_text(message->to);
     if (message->room)
-        return read_room_occupant(im_view(u->worker->im), im_bare(to),
+        return read_room_occupant(im_view(u->worker->im), address_bare_of(to),
                                   span_of(l->id, SESSION_ID_SIZE), &occupant) == 1;
     return span_equal(im_resource(to), l->resource) &&
            (l->bound_index < index || l->shown || l->is_receiver);

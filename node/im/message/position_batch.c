@@ -6,6 +6,7 @@
 #include "node/im/core/im_worker.h"
 #include "node/im/core/session_state.h"
 #include "node/im/core/user.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/apply/user/apply_item.h"
 #include "replication/raft/command.h"
 #include "replication/read/read_conversation.h"
@@ -37,12 +38,10 @@ static bool positions_need_options(struct im_worker *w, const char *user,
 static Store__ItemStep *positions_add_step(struct arena *arena, Store__ItemsChange *change,
                                            char *user, Store__ItemOptions *options)
 {
-    Store__UserItemStep *entry = arena_zeroed(arena, sizeof(*entry));
+    Store__UserItemStep *entry = RPC_MESSAGE_NEW(arena, store__user_item_step);
 
-    store__user_item_step__init(entry);
     entry->user = user;
-    entry->step = arena_zeroed(arena, sizeof(*entry->step));
-    store__item_step__init(entry->step);
+    entry->step = RPC_MESSAGE_NEW(arena, store__item_step);
     entry->step->node = UNCONST(READ_CONVERSATION_POSITIONS);
     entry->step->options = options;
     change->batch[change->n_batch++] = entry;

@@ -32,7 +32,7 @@ static bool push_trigger_is_ours(const struct push_trigger *u, const Store__Feed
         user = span_text(row->user);
     else if (row->kind == STORE__FEED_ROW__KIND__ROOM_OCCUPANT && row->room &&
              row->room->occupant)
-        user = im_bare(span_text(row->room->occupant->address));
+        user = address_bare_of(span_text(row->room->occupant->address));
     return user.size && im_worker_of(u->worker->im, user) == u->worker &&
            im_is_local(u->worker->im, user);
 }

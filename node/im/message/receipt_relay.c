@@ -72,7 +72,7 @@ static void receipt_relay_queue(struct im_worker *w, struct session *s, struct p
         return;
     }
     if (origin)
-        receipt_relay_answer(w, im_bare(p->from), origin, false);
+        receipt_relay_answer(w, address_bare_of(p->from), origin, false);
     /* If only this session was asked, the stored receipt follows. */
     if (s && (!origin || origin->count > 1) && receipt_relay_has_room(s))
         session_output_receipt(s, p, wrap, NULL);
@@ -150,7 +150,7 @@ static void receipt_relay_give_up(struct wheel_timer *timer, void *arg)
 static bool receipt_relay_is_possible(const struct session *s, const struct packet *p)
 {
     const struct im_worker *w = s->worker;
-    const struct span to = im_bare(p->to);
+    const struct span to = address_bare_of(p->to);
 
     if (!p->is_receipt || p->class != PACKET_QUEUE || w->degraded.is_on || s->live.epoch == 0 ||
         spool_send_is_required(w) || !im_is_local(w->im, to) || span_equal(to, s->live.bare))
@@ -166,7 +166,7 @@ static struct actor_msg *receipt_relay_msg(const struct session *s, uint64_t n,
                                            const struct packet *p, uint64_t after_index)
 {
     struct actor_msg *msg = actor_msg_new(ACTOR_MSG_RECEIPT);
-    actor_msg_add_user(msg, im_bare(p->to));
+    actor_msg_add_user(msg, address_bare_of(p->to));
     msg->packet = packet_new(p);
     msg->after_index = after_index;
     msg->origin = (struct receipt_relay_origin){
@@ -188,7 +188,7 @@ bool receipt_relay_send(struct session *s, uint64_t n, struct packet *p)
     }
     struct pending_op *op = pending_op_new(s, PENDING_OP_RECEIPT, n);
     op->receipt = receipt_relay_msg(s, n, p, applied);
-    op->target = im_bare(op->receipt->packet->to);
+    op->target = address_bare_of(op->receipt->packet->to);
     op->confirming = (struct wheel_timer){.expired = receipt_relay_give_up, .arg = s};
     loop_timer_after(w->loop, &op->confirming,
                      RECEIPT_RELAY_WAIT_MS +
@@ -266,7 +266,7 @@ static void receipt_relay_offer(struct im_worker *w, const struct actor_msg *msg
     for (size_t i = 0; i < plan.count; i++)
         origin.count += receipt_relay_is_asked(&plan, i);
     if (origin.count == 0)
-        receipt_relay_answer(w, im_bare(msg->packet->from), &origin, false);
+        receipt_relay_answer(w, address_bare_of(msg->packet->from), &origin, false);
     for (size_t i = 0; i < plan.count && origin.count > 0; i++) {
         const struct live_session *l = plan.live_sessions[i];
         const bool is_carbon = plan.shares[i] == DELIVERY_CARBON;

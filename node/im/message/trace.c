@@ -16,6 +16,7 @@
 #include "node/im/core/im_worker.h"
 #include "node/im/core/packet.h"
 #include "node/im/sync/live_send.h"
+#include "proto/rpc/rpc_message.h"
 
 static void trace_copy(char *buffer, size_t size, struct span text)
 {
@@ -92,8 +93,7 @@ static void trace_gather(const struct im_worker *w, struct span user, struct are
         struct trace_entry *e = &t->entries[(i - 1) % TRACE_MAX];
         if (!trace_is_about(e, user))
             continue;
-        Live__TraceStep *step = arena_zeroed(arena, sizeof(*step));
-        live__trace_step__init(step);
+        Live__TraceStep *step = RPC_MESSAGE_NEW(arena, live__trace_step);
         step->time_us = e->time_us;
         step->index = e->index;
         step->from = e->from;

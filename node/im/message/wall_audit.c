@@ -62,8 +62,8 @@ void wall_audit_add(struct im_worker *w, struct span from, struct span to, const
     struct wall_audit *audit = &w->refusals;
     Admin__AuditRecord record = ADMIN__AUDIT_RECORD__INIT;
 
-    from = im_bare(from);
-    to = im_bare(to);
+    from = address_bare_of(from);
+    to = address_bare_of(to);
     strbuf_printf(&users, "%.*s %.*s", SPAN_ARG(from), SPAN_ARG(to));
     if (w->is_closing || hashmap_find(&audit->recorded, strbuf_span(&users)))
         return;

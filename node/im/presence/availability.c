@@ -55,7 +55,7 @@ static void availability_send(struct user *u, const struct live_session *l, stru
     if (!im_worker_reaches(w, to) || wall_presence_stops_outbound(u, to))
         return;
     struct actor_msg *n = actor_msg_new(ACTOR_MSG_PRESENCE);
-    actor_msg_add_user(n, im_bare(to));
+    actor_msg_add_user(n, address_bare_of(to));
     n->presence = availability_made(l, p, is_directed ? to : SPAN_NONE);
     n->after_index = MAX(after_index, l->last_put);
     n->is_directed = is_directed;
@@ -143,7 +143,7 @@ static void availability_undirect(struct user *u, struct live_session *l,
     for (size_t position = 0; hashmap_next(&directed, &position, NULL, &value);) {
         const struct span to = span_text(value);
         /* Subscribers already got the broadcast. */
-        if (!user_has_subscriber(u, im_bare(to)) && !user_hides_from(u, l, to, false))
+        if (!user_has_subscriber(u, address_bare_of(to)) && !user_hides_from(u, l, to, false))
             availability_send(u, l, to, p, 0, true);
     }
     for (size_t position = 0; hashmap_next(&directed, &position, NULL, &value);)
@@ -419,7 +419,7 @@ struct packet *availability_direct(struct session *s, uint64_t n, struct presenc
         return queued;
     }
     struct actor_msg *msg = actor_msg_new(ACTOR_MSG_PRESENCE);
-    actor_msg_add_user(msg, im_bare(to));
+    actor_msg_add_user(msg, address_bare_of(to));
     struct presence *own = availability_made(&s->live, p, to);
     msg->presence = occupation_direct(s->user, &s->live, own);
     msg->is_directed = true;
@@ -460,7 +460,7 @@ void availability_received(struct im_worker *w, struct span user, struct presenc
                            bool is_directed)
 {
     struct user *u = user_find(w, user);
-    const struct span bare = im_bare(p->from);
+    const struct span bare = address_bare_of(p->from);
     if (is_directed)
         hub_contact_received(w, user, p);
     if (u && is_directed)
@@ -502,7 +502,7 @@ static void availability_answer_left(struct span address, void *arg)
             return; /* the resource is available again */
     const struct presence gone = {.kind = PRESENCE_UNAVAILABLE, .from = address, .to = q->from};
     struct actor_msg *n = actor_msg_new(ACTOR_MSG_PRESENCE);
-    actor_msg_add_user(n, im_bare(q->from));
+    actor_msg_add_user(n, address_bare_of(q->from));
     n->presence = presence_new(&gone);
     n->is_directed = true;
     actor_msg_send(q->worker, n);
@@ -541,8 +541,8 @@ void availability_probed(struct im_worker *w, struct span user, struct span from
         return;
     struct user *u = user_made(w, user);
     const struct availability_request q = {w, u, from};
-    const bool is_self = span_equal(im_bare(from), user);
-    const bool may_see = is_self || user_has_subscriber(u, im_bare(from));
+    const bool is_self = span_equal(address_bare_of(from), user);
+    const bool may_see = is_self || user_has_subscriber(u, address_bare_of(from));
     const bool is_blocked = may_see && user_session_blocks(u, NULL, READ_PRIVACY_OTHER, from);
     if (may_see && (!is_blocked || u->privacy)) {
         for (const struct live_session *l = availability_resources(u); l; l = l->next)
@@ -587,7 +587,7 @@ void availability_revoked(struct user *u, struct span contact, uint64_t index)
 void availability_withdraw(struct user *u, struct live_session *l, struct span to,
                            uint64_t index)
 {
-    if (!user_has_subscriber(u, im_bare(to))) /* a call must not show it again */
+    if (!user_has_subscriber(u, address_bare_of(to))) /* a call must not show it again */
         presence_unref(hashmap_remove(&l->overrides, to));
     availability_send(u, l, to, NULL, index, true);
 }

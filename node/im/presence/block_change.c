@@ -44,7 +44,7 @@ static void block_change_hide_remote(struct span address, void *arg)
 {
     const struct block_change *change = arg;
     struct user *u = change->user;
-    if (block_change_covers(im_bare(change->entry), im_bare(address)))
+    if (block_change_covers(address_bare_of(change->entry), address_bare_of(address)))
         block_change_send(u->worker, ACTOR_MSG_HIDDEN, address, user_name(u), change->index);
 }
 
@@ -56,14 +56,15 @@ static void block_change_hide_contact(struct span contact, struct user_contact c
     if (c.is_from && block_change_covers(change->entry, contact) &&
         user_blocks(u, READ_PRIVACY_OTHER, contact))
         availability_revoked(u, contact, change->index);
-    if (!c.is_to || !u->sessions || !block_change_covers(im_bare(change->entry), contact))
+    if (!c.is_to || !u->sessions ||
+        !block_change_covers(address_bare_of(change->entry), contact))
         return;
     const uint64_t peer = im_peer_of(u->worker->im, contact);
     if (peer > ROUTING_FEDERATION && peer != change->scanned_peer) {
         change->scanned_peer = peer;
         remote_peer_each_shown(u->worker, peer, user_name(u), block_change_hide_remote, change);
     } else if (im_is_local(u->worker->im, contact) &&
-               !span_equal(contact, im_bare(change->entry))) {
+               !span_equal(contact, address_bare_of(change->entry))) {
         block_change_send(u->worker, ACTOR_MSG_BLOCKED, user_name(u), contact, change->index);
     }
 }
@@ -75,14 +76,14 @@ static void block_change_add(struct block_change *change)
     user_each_contact(u, block_change_hide_contact, change);
     /* Anybody may have sent directed presence. */
     if (u->sessions && im_is_local(u->worker->im, change->entry))
-        block_change_send(u->worker, ACTOR_MSG_BLOCKED, user_name(u), im_bare(change->entry),
-                          change->index);
+        block_change_send(u->worker, ACTOR_MSG_BLOCKED, user_name(u),
+                          address_bare_of(change->entry), change->index);
     for (size_t at = 0; hashmap_next(&u->seen_remote, &at, &address, NULL);)
         block_change_hide_remote(address, change);
     for (struct live_session *l = u->live_sessions; l; l = l->next)
         for (size_t at = 0; hashmap_next(&l->directed, &at, &address, NULL);)
             if ((span_equal(change->entry, address) ||
-                 block_change_covers(change->entry, im_bare(address))) &&
+                 block_change_covers(change->entry, address_bare_of(address))) &&
                 user_blocks(u, READ_PRIVACY_OTHER, address))
                 availability_withdraw(u, l, address, change->index);
 }
@@ -91,7 +92,7 @@ static bool block_change_is_directed(const struct live_session *l, struct span u
 {
     struct span to;
     for (size_t at = 0; hashmap_next(&l->directed, &at, &to, NULL);)
-        if (span_equal(im_bare(to), user))
+        if (span_equal(address_bare_of(to), user))
             return true;
     return false;
 }
@@ -143,7 +144,7 @@ static void block_change_show_contact(struct span contact, struct user_contact c
     const struct block_change *change = arg;
     struct user *u = change->user;
     struct im_worker *w = u->worker;
-    if (!block_change_covers(im_bare(change->entry), contact) ||
+    if (!block_change_covers(address_bare_of(change->entry), contact) ||
         user_blocks(u, READ_PRIVACY_OTHER, contact) || !im_worker_reaches(w, contact))
         return;
     if (c.is_from && block_change_covers(change->entry, contact)) {
@@ -221,7 +222,7 @@ static void block_change_diff_remote(struct span address, void *arg)
     const struct block_change_diff *d = arg;
     struct user *u = d->user;
     const struct session *s = u->sessions;
-    if (d->former_item && !span_equal(im_bare(address), d->contact))
+    if (d->former_item && !span_equal(address_bare_of(address), d->contact))
         return;
     while (s && block_change_flip(d, &s->live, READ_PRIVACY_PRESENCE_IN, address) <= 0)
         s = s->next;
@@ -243,7 +244,7 @@ static void block_change_diff_inbound(struct block_change_diff *d, struct span c
     }
     const uint64_t peer = is_denied ? im_peer_of(u->worker->im, contact) : 0;
     if (is_denied && im_is_local(u->worker->im, contact))
-        block_change_send(u->worker, ACTOR_MSG_BLOCKED, user_name(u), im_bare(contact),
+        block_change_send(u->worker, ACTOR_MSG_BLOCKED, user_name(u), address_bare_of(contact),
                           d->index);
     if (peer > ROUTING_FEDERATION && peer != d->scanned_peer) {
         d->scanned_peer = peer;
@@ -281,7 +282,7 @@ static void block_change_diff_directed(struct block_change_diff *d,
     struct span address;
     for (struct live_session *l = u->live_sessions; l; l = l->next)
         for (size_t at = 0; hashmap_next(&l->directed, &at, &address, NULL);)
-            if ((!d->former_item || span_equal(im_bare(address), d->contact)) &&
+            if ((!d->former_item || span_equal(address_bare_of(address), d->contact)) &&
                 block_change_flip(d, l, READ_PRIVACY_PRESENCE_OUT, address) > 0)
                 availability_withdraw(u, l, address, d->index);
     for (size_t i = 0; u->sessions && !d->former_item && i < lists->n_lists; i++)

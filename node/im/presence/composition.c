@@ -140,9 +140,8 @@ static enum composition_occupation composition_occupation(const struct compositi
 /* The id with a suffix, for the nth use of it. */
 static struct span composition_rename(struct span id, size_t n, struct arena *arena)
 {
-    CLEANUP(strbuf_done) struct strbuf text = {0};
-    strbuf_printf(&text, "%.*s-%zu", SPAN_ARG(utf8_cut(id, PRESENCE_STATE_ID_MAX - 8)), n);
-    return arena_copy(arena, strbuf_span(&text));
+    return span_text(
+        arena_printf(arena, "%.*s-%zu", SPAN_ARG(utf8_cut(id, PRESENCE_STATE_ID_MAX - 8)), n));
 }
 
 static struct span composition_tuple_id(const struct presence_state *fields, struct span id,

@@ -69,7 +69,7 @@ bool occupation_compose(const struct user *u, struct live_session *l)
 struct presence *occupation_direct(struct user *u, struct live_session *l, struct presence *p)
 {
     CLEANUP(strbuf_done) struct strbuf stripped = {0}, repeated = {0};
-    const bool is_subscriber = user_has_subscriber(u, im_bare(p->to));
+    const bool is_subscriber = user_has_subscriber(u, address_bare_of(p->to));
     struct presence *former = hashmap_remove(&l->overrides, p->to);
     struct presence own = *p;
     if (occupation_strip(u, p->body, former ? former->body : SPAN(""), &stripped))
@@ -95,7 +95,7 @@ void occupation_end_overrides(struct user *u, struct live_session *l)
     struct span to;
     void *p = NULL;
     for (size_t at = 0; l->shown && hashmap_next(&l->overrides, &at, &to, &p);)
-        if (hashmap_find(&l->directed, to) && !user_has_subscriber(u, im_bare(to)))
+        if (hashmap_find(&l->directed, to) && !user_has_subscriber(u, address_bare_of(to)))
             (void)hashmap_set(&kept, to, presence_ref(p));
     live_session_forget_overrides(l);
     l->overrides = kept;
@@ -107,7 +107,7 @@ void occupation_note_answer(struct user *u, struct span from, struct span to, bo
     for (const struct live_session *l = u->live_sessions; l; l = l->next) {
         struct presence *sent = hashmap_find(&l->overrides, from);
         if (sent && span_is(to, l->address) && !im_is_local(u->worker->im, from) &&
-            !user_has_subscriber(u, im_bare(from)))
+            !user_has_subscriber(u, address_bare_of(from)))
             sent->reason = is_available ? NULL : "gone";
     }
 }
@@ -119,7 +119,7 @@ struct presence *occupation_next_override(struct user *u, const struct live_sess
     while (!l->is_hidden && !l->is_suspended &&
            hashmap_next(&l->overrides, position, NULL, &value)) {
         struct presence *p = value;
-        const bool is_subscriber = user_has_subscriber(u, im_bare(p->to));
+        const bool is_subscriber = user_has_subscriber(u, address_bare_of(p->to));
         /* The broadcast skips only bare JIDs. */
         if ((p->kind != PRESENCE_AVAILABLE && span_is_none(im_resource(p->to))) || p->reason ||
             (!is_subscriber && !hashmap_find(&l->directed, p->to)) ||
@@ -133,6 +133,6 @@ struct presence *occupation_next_override(struct user *u, const struct live_sess
 
 bool occupation_is_hidden_from(const struct live_session *l, struct span address)
 {
-    const struct presence *directed = hashmap_find(&l->overrides, im_bare(address));
+    const struct presence *directed = hashmap_find(&l->overrides, address_bare_of(address));
     return directed && directed->kind != PRESENCE_AVAILABLE;
 }

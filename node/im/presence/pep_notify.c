@@ -43,8 +43,8 @@ static bool pep_notify_is_contact(const struct statedb_view *view, struct span o
     READ_OWNED Store__RosterRow *row = NULL;
 
     if (!options)
-        return read_roster_is_subscriber(view, owner, im_bare(reader));
-    if (read_roster_item(view, owner, im_bare(reader), &row) != 1)
+        return read_roster_is_subscriber(view, owner, address_bare_of(reader));
+    if (read_roster_item(view, owner, address_bare_of(reader), &row) != 1)
         return false;
     return row->is_from && pep_notify_is_in_group(row, options);
 }
@@ -66,7 +66,7 @@ static bool pep_notify_is_private(struct span node)
 bool pep_notify_may_see(const struct statedb_view *view, struct span owner, struct span node,
                         const Store__ItemOptions *options, struct span reader)
 {
-    if (span_equal(owner, im_bare(reader)))
+    if (span_equal(owner, address_bare_of(reader)))
         return true;
     if (pep_notify_is_private(node))
         return false;
@@ -234,7 +234,7 @@ static bool pep_notify_may_get_last(struct pep_notify_last *last,
             return true;
         if (node->access == STORE__ITEM_ACCESS__ACCESS_PRESENCE && !node->has_blocks) {
             last->is_subscriber = last->is_subscriber ||
-                                  span_equal(node->owner, im_bare(reader)) ||
+                                  span_equal(node->owner, address_bare_of(reader)) ||
                                   pep_notify_is_contact(view, node->owner, reader, NULL);
             return last->is_subscriber;
         }
@@ -541,7 +541,7 @@ void pep_notify_received(struct im_worker *w, struct span user, struct packet *p
 
 void pep_notify_remote(struct im_worker *w, struct span to, const Peering__Event *event)
 {
-    struct user *u = user_find(w, im_bare(to));
+    struct user *u = user_find(w, address_bare_of(to));
     const struct span resource = im_resource(to);
     Store__FeedRow row = STORE__FEED_ROW__INIT;
 

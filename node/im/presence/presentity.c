@@ -119,17 +119,18 @@ static bool presentity_admits(const struct im_worker *w, struct span user, struc
     bool is_approved = w->settings.roster_auto_accept;
     READ_OWNED Store__RosterRow *row = NULL;
 
-    if (!is_approved && read_roster_item(im_view(w->im), user, im_bare(watcher), &row) == 1)
+    if (!is_approved &&
+        read_roster_item(im_view(w->im), user, address_bare_of(watcher), &row) == 1)
         is_approved = row->is_approved;
     if (!is_approved) {
         CLEANUP(arena_done) struct arena arena = {0};
         Store__RosterRow supplied;
-        is_approved = read_roster_supplied(im_view(w->im), user, im_bare(watcher), &arena,
-                                           &supplied) == 0 &&
+        is_approved = read_roster_supplied(im_view(w->im), user, address_bare_of(watcher),
+                                           &arena, &supplied) == 0 &&
                       supplied.is_approved;
     }
     return w->settings.has_temporary_presence &&
-           presentity_permission(w->im, user, im_bare(watcher), is_approved) ==
+           presentity_permission(w->im, user, address_bare_of(watcher), is_approved) ==
                WATCHER_ACTIVE &&
            read_privacy_blocks(im_view(w->im), user, READ_PRIVACY_PRESENCE_OUT, watcher) == 0;
 }
@@ -157,7 +158,7 @@ static void presentity_send(struct im_worker *w, struct presence fields, struct 
     for (size_t at = 0; at < watchers.size; at += fields.to.size + 1) {
         struct actor_msg *n = actor_msg_new(ACTOR_MSG_PRESENCE);
         fields.to = span_text(watchers.ptr + at);
-        actor_msg_add_user(n, im_bare(fields.to));
+        actor_msg_add_user(n, address_bare_of(fields.to));
         n->presence = presence_new(&fields);
         actor_msg_send(w, n);
     }
@@ -209,7 +210,7 @@ static uint32_t presentity_send_state(struct im_worker *w, struct span user,
     static const struct presence_state offline;
     CLEANUP(strbuf_done) struct strbuf body = {0};
     const struct statedb_view *view = im_view(w->im);
-    const struct span subscriber = im_bare(watcher);
+    const struct span subscriber = address_bare_of(watcher);
     const enum watcher_permission permission =
         presentity_permission(w->im, user, subscriber, false);
     uint32_t access = 0;
@@ -323,7 +324,7 @@ static void presentity_lease(struct im_worker *w, struct span user, struct span 
 
 void presentity_take_temporary(struct im_worker *w, struct presence *p)
 {
-    const struct span user = im_bare(p->to);
+    const struct span user = address_bare_of(p->to);
 
     if (w->is_closing)
         return;

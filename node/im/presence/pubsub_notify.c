@@ -48,7 +48,7 @@ static void pubsub_notify_send(struct im_worker *w, const Store__FeedRow *row,
     struct packet *p = NULL;
 
     for (size_t i = 0; i < o->n_subscribers; i++) {
-        struct user *u = user_find(w, im_bare(span_text(o->subscribers[i])));
+        struct user *u = user_find(w, address_bare_of(span_text(o->subscribers[i])));
         if (!u || !u->sessions || user_blocks(u, READ_PRIVACY_MESSAGE, span_text(row->user)) ||
             pubsub_notify_is_walled(u, row))
             continue;

@@ -90,13 +90,13 @@ static void temporary_take_resource(struct session *s, struct live_session_watch
 
 void temporary_presence_receive(struct im_worker *w, struct presence *p)
 {
-    const struct user *u = user_find(w, im_bare(p->to));
+    const struct user *u = user_find(w, address_bare_of(p->to));
     struct session *s = u ? u->sessions : NULL;
 
     while (s && !span_is(p->to, s->live.address))
         s = s->next;
     struct live_session_watch *watch =
-        s ? hashmap_find(&s->live.watched, im_bare(p->from)) : NULL;
+        s ? hashmap_find(&s->live.watched, address_bare_of(p->from)) : NULL;
     if (!watch || !watch->is_started)
         return;
     if (p->temporary == PRESENCE_TEMPORARY) {
@@ -106,7 +106,7 @@ void temporary_presence_receive(struct im_worker *w, struct presence *p)
     }
     temporary_end_list(s, watch, true);
     if (watch->owes_state && hashmap_count(&watch->shown) == 0)
-        temporary_show_unavailable(s, im_bare(p->from));
+        temporary_show_unavailable(s, address_bare_of(p->from));
     watch->owes_state = watch->is_probing = false;
     watch->answered_ms = im_worker_now_ms(w);
 }

@@ -76,9 +76,9 @@ bool wall_presence_stops(struct user *u, struct span address)
         read_wall_separates(im_view(u->worker->im), user_name(u), address);
 
     if (is_separated)
-        wall_presence_note_stopped(u, im_bare(address));
+        wall_presence_note_stopped(u, address_bare_of(address));
     else if (hashmap_count(&u->walled) > 0)
-        wall_presence_note_passed(u, im_bare(address));
+        wall_presence_note_passed(u, address_bare_of(address));
     return is_separated;
 }
 
@@ -86,7 +86,7 @@ static void wall_presence_withdraw(struct im_worker *w, struct span from, struct
 {
     struct actor_msg *n = actor_msg_new(ACTOR_MSG_PRESENCE);
 
-    actor_msg_add_user(n, im_bare(to));
+    actor_msg_add_user(n, address_bare_of(to));
     n->presence =
         presence_new(&(struct presence){.kind = PRESENCE_UNAVAILABLE, .from = from, .to = to});
     n->is_directed = n->is_withdrawal = true;
@@ -99,7 +99,7 @@ bool wall_presence_stops_inbound(struct user *u, const struct presence *p)
 
     /* The sweep will not find this resource any more, but the clients still show it. */
     if (is_stopped && p->kind == PRESENCE_UNAVAILABLE &&
-        wall_presence_state(&u->walled, im_bare(p->from)) == WALL_PRESENCE_PENDING)
+        wall_presence_state(&u->walled, address_bare_of(p->from)) == WALL_PRESENCE_PENDING)
         wall_presence_withdraw(u->worker, p->from, user_name(u));
     return is_stopped;
 }
@@ -183,7 +183,7 @@ struct wall_presence_step {
 
 static void wall_presence_pair(struct strbuf *key, struct span user, struct span address)
 {
-    strbuf_printf(key, "%.*s%c%.*s", SPAN_ARG(user), '\0', SPAN_ARG(im_bare(address)));
+    strbuf_printf(key, "%.*s%c%.*s", SPAN_ARG(user), '\0', SPAN_ARG(address_bare_of(address)));
 }
 
 /* The bare JID stands for the resources that went offline while the sweep was due. */

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/im/record/record_peers.h"
 
+#include "base/util/fnv.h"
+
 static size_t record_peers_position(const struct record_peers *p, uint64_t id)
 {
     size_t i = 0;
@@ -54,9 +56,7 @@ bool record_peers_has_unreachable(const struct record_peers *p)
 /* FNV-1a and the finalizer of SplitMix64. Every node must compute the same number. */
 static uint64_t record_peers_weight(struct span key, uint64_t id)
 {
-    uint64_t x = UINT64_C(0xcbf29ce484222325);
-    for (size_t i = 0; i < key.size; i++)
-        x = (x ^ (uint8_t)key.ptr[i]) * UINT64_C(0x100000001b3);
+    uint64_t x = fnv_64_add(FNV_64_START, key);
     x += id * UINT64_C(0x9e3779b97f4a7c15);
     x = (x ^ (x >> 30)) * UINT64_C(0xbf58476d1ce4e5b9);
     x = (x ^ (x >> 27)) * UINT64_C(0x94d049bb133111eb);

@@ -378,7 +378,8 @@ static void remote_domain_pass(void *arg, struct actor_msg *n)
     if (n->kind == ACTOR_MSG_PRESENCE && im_is_local(w->im, n->presence->to)) {
         live_session_fill_presence(n->presence, &presence);
         remote.presence = &presence;
-        remote_domain_send_note(w, 0, im_bare(n->presence->to), &remote, n->after_index);
+        remote_domain_send_note(w, 0, address_bare_of(n->presence->to), &remote,
+                                n->after_index);
     }
     actor_msg_send(w, n);
 }
@@ -407,7 +408,7 @@ void remote_domain_send_presence(struct remote_domain *g, struct presence *p)
         return;
     struct actor_msg *msg =
         actor_msg_new(p->kind == PRESENCE_PROBE ? ACTOR_MSG_PROBE : ACTOR_MSG_PRESENCE);
-    actor_msg_add_user(msg, im_bare(p->to));
+    actor_msg_add_user(msg, address_bare_of(p->to));
     msg->presence = presence_ref(p);
     msg->is_directed = true;
     remote_input_live(&g->place->ops, msg);

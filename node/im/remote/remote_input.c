@@ -102,7 +102,7 @@ static void remote_input_refuse(struct im_worker *w, const struct remote_input *
                                    .id = op->id,
                                    .reason = reason};
     struct actor_msg *n = actor_msg_new(ACTOR_MSG_PRESENCE);
-    actor_msg_add_user(n, im_bare(fault.to));
+    actor_msg_add_user(n, address_bare_of(fault.to));
     n->presence = presence_new(&fault);
     actor_msg_send(w, n);
 }
@@ -250,7 +250,7 @@ void remote_input_message(struct remote_input_queue *q, struct packet *p)
     op->packet = packet_ref(p);
     im_command_borrow_put(q->worker, p, &put);
     proposal_fill(&op->proposal, STORE_COMMAND(MESSAGE_PUT, message_put, &put));
-    op->target = im_bare(op->packet->to);
+    op->target = address_bare_of(op->packet->to);
     remote_input_advance(q, op->target);
 }
 

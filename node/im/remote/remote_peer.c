@@ -99,7 +99,7 @@ static bool remote_peer_note(struct remote_peer *peer, struct user *u, const str
 {
     CLEANUP(strbuf_done) struct strbuf key = {0};
 
-    strbuf_add(&key, im_bare(p->to));
+    strbuf_add(&key, address_bare_of(p->to));
     strbuf_add_byte(&key, '\0');
     strbuf_add(&key, p->from);
     if ((!is_watched && (!u || !u->sessions)) || p->kind == PRESENCE_UNAVAILABLE) {
@@ -123,7 +123,7 @@ static bool remote_peer_note(struct remote_peer *peer, struct user *u, const str
     shown->is_leaving = false;
     shown->shown_ms = u ? im_worker_now_ms(u->worker) : 0;
     shown->snapshot =
-        is_watched || user_contact(u, im_bare(p->from)).is_to ? peer->snapshot : 0;
+        is_watched || user_contact(u, address_bare_of(p->from)).is_to ? peer->snapshot : 0;
     return !is_known || is_answer;
 }
 
@@ -143,7 +143,7 @@ static struct span remote_peer_sender(uint64_t peer, const Peering__Presence *pr
 
     if (!remote_peer_is_api_probe(presence))
         return from;
-    strbuf_add(buffer, im_bare(from));
+    strbuf_add(buffer, address_bare_of(from));
     strbuf_printf(buffer, "@%s/" PRESENTITY_RESOURCE, im_peer_key(peer, key).ptr);
     return strbuf_span(buffer);
 }
@@ -168,7 +168,7 @@ static void remote_peer_presence(struct im_worker *w, struct remote_peer *peer,
     const enum presence_temporary temporary = peer->id == ROUTING_FEDERATION
                                                   ? PRESENCE_ORDINARY
                                                   : presence_temporary_of(from->reason);
-    const struct span user = im_bare(to);
+    const struct span user = address_bare_of(to);
     struct user *u = user_find(w, user);
 
     if (from->kind == PEERING__PRESENCE__KIND__PROBE && !temporary) {
@@ -195,7 +195,7 @@ static void remote_peer_presence(struct im_worker *w, struct remote_peer *peer,
         return;
     }
     const bool is_tracked = fields.kind != PRESENCE_ERROR && peer->id != ROUTING_FEDERATION;
-    const bool is_watched = hub_contact_is_watched(w, user, im_bare(fields.from));
+    const bool is_watched = hub_contact_is_watched(w, user, address_bare_of(fields.from));
     if ((is_tracked && !remote_peer_note(peer, u, &fields, is_watched)) || (!u && !is_watched))
         return;
     struct presence *p = presence_new(&fields);
@@ -219,7 +219,8 @@ static bool remote_peer_is_withdrawn(struct im_worker *w, const struct remote_pe
         return shown->snapshot != peer->snapshot;
     const struct span user = span_first(key, span_index(key, '\0'));
     struct user *u = user_find(w, user);
-    return u && u->sessions && !user_contact(u, im_bare(span_from(key, user.size + 1))).is_to;
+    return u && u->sessions &&
+           !user_contact(u, address_bare_of(span_from(key, user.size + 1))).is_to;
 }
 
 /* Returns the next NUL-terminated text of a list, and advances. */
@@ -386,7 +387,7 @@ static void remote_peer_item(struct im_worker *w, struct remote_peer *peer,
         remote_domain_show(w, peer->id, item->presence);
     for (size_t i = 0; i < count; i++) {
         const struct span to = span_text(recipients[i]);
-        if (im_worker_of(w->im, im_bare(to)) != w)
+        if (im_worker_of(w->im, address_bare_of(to)) != w)
             continue;
         if (is_event)
             pep_notify_remote(w, to, item->event);

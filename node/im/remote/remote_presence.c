@@ -41,7 +41,7 @@ struct packet *remote_presence_packet(const struct presence *p)
 void remote_presence_reject_probe(struct im_worker *w, struct span user, struct span from)
 {
     const struct presence no = {
-        .kind = PRESENCE_UNSUBSCRIBED, .from = user, .to = im_bare(from)};
+        .kind = PRESENCE_UNSUBSCRIBED, .from = user, .to = address_bare_of(from)};
     struct actor_msg *n = actor_msg_new(ACTOR_MSG_PRESENCE);
     actor_msg_add_user(n, no.to);
     n->presence = presence_new(&no);
@@ -99,7 +99,7 @@ void remote_presence_note_left(struct user *u, const struct presence *p)
 {
     struct im_worker *w = u->worker;
     if (p->kind != PRESENCE_UNAVAILABLE || w->is_alone || !u->live_sessions ||
-        !span_is_none(im_resource(p->to)) || im_is_local(w->im, im_bare(p->from)))
+        !span_is_none(im_resource(p->to)) || im_is_local(w->im, address_bare_of(p->from)))
         return;
     CLEANUP(strbuf_done) struct strbuf key = {0};
     strbuf_printf(&key, "%s/%.*s", u->name, SPAN_ARG(p->from));

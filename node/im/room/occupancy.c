@@ -194,7 +194,7 @@ static struct occupancy_sight occupancy_sight_of(const struct occupancy *at,
             span_equal(span_of(occupant->session_id.data, occupant->session_id.len),
                        session_info_id(at->session)) ||
             (strcmp(occupant->nick, at->nick) == 0 &&
-             span_equal(im_bare(span_text(occupant->address)), at->session->live.bare));
+             span_equal(address_bare_of(span_text(occupant->address)), at->session->live.bare));
     return sight;
 }
 
@@ -231,7 +231,7 @@ static const Store__FeedRow *occupancy_current(const struct im_worker *w,
     c->row.room = &c->event;
     c->event.occupant = &c->occupant;
     (void)room_table_show(
-        &im_worker_of(w->im, im_bare(span_text(c->occupant.address)))->statuses,
+        &im_worker_of(w->im, address_bare_of(span_text(c->occupant.address)))->statuses,
         span_text(row->user), &c->occupant, &c->body);
     return &c->row;
 }
@@ -333,8 +333,9 @@ static void occupancy_send_all(const struct im_worker *w, const struct occupancy
     struct packet *packets[4] = {NULL};
     const bool is_concealed = occupancy_is_concealed(row);
     const struct user *user =
-        is_concealed ? hashmap_find(&w->users, im_bare(span_text(row->room->occupant->address)))
-                     : NULL;
+        is_concealed
+            ? hashmap_find(&w->users, address_bare_of(span_text(row->room->occupant->address)))
+            : NULL;
 
     if (is_concealed && !user)
         return;

@@ -130,7 +130,7 @@ static bool room_catchup_occupant(const Store__RoomOccupantRow *row, void *arg)
     const struct room_catchup_walk *walk = arg;
     CLEANUP(strbuf_done) struct strbuf body = {0};
     struct im_worker *owner =
-        im_worker_of(walk->at->session->worker->im, im_bare(span_text(row->address)));
+        im_worker_of(walk->at->session->worker->im, address_bare_of(span_text(row->address)));
     Store__RoomOccupantRow now = *row;
     const uint64_t position =
         room_table_show(&owner->statuses, span_text(walk->at->room->name), &now, &body);
@@ -210,7 +210,7 @@ static void room_catchup_add_overtaken(struct room_catchup *a)
             read_message(im_view(a->session->worker->im), message, &row) != 1)
             continue;
         const struct occupancy *at =
-            row->room ? occupancy_find(a->session, im_bare(span_text(row->to))) : NULL;
+            row->room ? occupancy_find(a->session, address_bare_of(span_text(row->to))) : NULL;
         if (at && message > at->entered) /* otherwise it is join history */
             room_catchup_add(a, message);
     }

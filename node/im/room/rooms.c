@@ -152,11 +152,11 @@ static bool rooms_pass(const Store__RoomOccupantRow *row, void *arg)
     struct packet fields = *q->packet;
     fields.from = session_info_address(q->session);
     fields.to = span_text(row->address);
-    fields.room = im_bare(q->packet->to);
+    fields.room = address_bare_of(q->packet->to);
     fields.nick = q->nick;
     fields.origin_id = q->packet->to;
     struct actor_msg *msg = actor_msg_new(ACTOR_MSG_PACKET);
-    actor_msg_add_user(msg, im_bare(fields.to));
+    actor_msg_add_user(msg, address_bare_of(fields.to));
     msg->packet = packet_new(&fields);
     hold_queue_put(q->session, q->n, msg);
     q->count++;
@@ -165,11 +165,11 @@ static bool rooms_pass(const Store__RoomOccupantRow *row, void *arg)
 
 int rooms_ask(struct session *s, uint64_t n, const struct packet *p)
 {
-    const struct occupancy *at = occupancy_find(s, im_bare(p->to));
+    const struct occupancy *at = occupancy_find(s, address_bare_of(p->to));
     if (!at)
         return ERR_DENIED;
     struct rooms_request q = {.session = s, .n = n, .packet = p, .nick = span_text(at->nick)};
-    const int rc = read_room_nick_each(im_view(s->worker->im), im_bare(p->to),
+    const int rc = read_room_nick_each(im_view(s->worker->im), address_bare_of(p->to),
                                        im_resource(p->to), rooms_pass, &q);
     if (rc < 0 || q.count == 0)
         return rc < 0 ? rc : ERR_NOT_FOUND;

@@ -130,7 +130,7 @@ static void spool_backlog_arrived(struct message *message, void *owner)
 {
     struct spool_backlog_item *item = CONTAINER_OF(message, struct spool_backlog_item, message);
     struct im_worker *w = item->worker;
-    const struct span name = im_bare(item->packet->to);
+    const struct span name = address_bare_of(item->packet->to);
 
     (void)owner;
     if (!w->is_open || item->packet->spool_sequence <= w->backlog.trimmed_to) {
@@ -238,7 +238,7 @@ static void spool_backlog_remove(struct spool_backlog_user *user, uint64_t first
         if (user->unsent == item)
             user->unsent = item->next;
         if (user->unsent && user->awaited == sequence)
-            spool_backlog_schedule(item->worker, im_bare(item->packet->to), user);
+            spool_backlog_schedule(item->worker, address_bare_of(item->packet->to), user);
         spool_backlog_item_free(&item->message);
         if (first == last && *link)
             return;

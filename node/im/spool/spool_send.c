@@ -30,7 +30,7 @@ bool spool_send_is_required(const struct im_worker *w)
 const char *spool_send_refusal(struct im_worker *w, const struct packet *p)
 {
     const struct statedb_view *view = im_view(w->im);
-    const struct span sender = im_bare(p->from), recipient = im_bare(p->to);
+    const struct span sender = address_bare_of(p->from), recipient = address_bare_of(p->to);
     READ_OWNED Store__UserRow *user = NULL;
 
     if (span_equal(sender, recipient))

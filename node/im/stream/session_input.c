@@ -53,7 +53,7 @@ static const char *session_input_refusal(const struct session *s, struct packet 
         return "remote-server-not-found";
     if (is_away)
         return "remote-server-timeout";
-    if (!span_equal(im_bare(p->to), s->live.bare) &&
+    if (!span_equal(address_bare_of(p->to), s->live.bare) &&
         user_session_blocks(s->user, &s->live,
                             p->kind >= PACKET_AVAILABLE ? READ_PRIVACY_PRESENCE_OUT
                                                         : READ_PRIVACY_OTHER,
@@ -127,7 +127,7 @@ void session_input_packet(struct session *s, uint64_t n, struct packet *p)
     struct pending_op *op = pending_op_new(s, PENDING_OP_MESSAGE, n);
     op->packet = packet_ref(p);
     s->worker->uncommitted_count++;
-    op->target = im_bare(p->to);
+    op->target = address_bare_of(p->to);
     inbound_seq_wait(&s->inbound, n, op);
     session_input_pump(s);
     session_input_moved(s);

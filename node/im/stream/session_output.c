@@ -452,7 +452,8 @@ uint64_t session_output_confirmed(struct session *s, struct outbound_queue_item 
         if (item->stored)
             trace_acknowledged(s->worker, item->stored, s->live.bare, s->live.resource);
         if (item->origin)
-            receipt_relay_answer(s->worker, im_bare(item->packet->from), item->origin, true);
+            receipt_relay_answer(s->worker, address_bare_of(item->packet->from), item->origin,
+                                 true);
         early_delivery_confirmed(s, item);
         receipt_filter_confirmed(s, item);
         refused_n = MAX(item->refused_n, refused_n);

@@ -96,7 +96,7 @@ static void feed_message(struct user *u, uint64_t index, const Store__FeedRow *r
         delivery_stored(u, p, false);
     } else if (row->kind == STORE__FEED_ROW__KIND__SENT) {
         /* A message to oneself is delivered normally and needs no carbon. */
-        if (!span_equal(im_bare(p->to), user_name(u)))
+        if (!span_equal(address_bare_of(p->to), user_name(u)))
             delivery_carbons(u, feed_session_id(row), p);
     } else {
         struct session *s = feed_session(u->worker, row);

@@ -119,7 +119,7 @@ static void push_unavailable(struct span address, void *arg)
     const struct push_revocation *r = arg;
     struct actor_msg *n = actor_msg_new(ACTOR_MSG_PRESENCE);
 
-    actor_msg_add_user(n, im_bare(r->viewer));
+    actor_msg_add_user(n, address_bare_of(r->viewer));
     n->presence = presence_new(
         &(struct presence){.kind = PRESENCE_UNAVAILABLE, .from = address, .to = r->viewer});
     n->is_directed = true;
@@ -140,7 +140,7 @@ static size_t push_revoke(struct im_worker *w, struct span member,
     for (size_t at = 0; at < names.size;) {
         struct push_revocation r = {w, span_text(names.ptr + at)};
         at += r.viewer.size + 1;
-        const struct span bare = im_bare(r.viewer);
+        const struct span bare = address_bare_of(r.viewer);
         if (!user_may_be_here(w->im, bare) && im_is_local(w->im, bare))
             continue;
         count++;

@@ -496,7 +496,7 @@ void live_send_reserved(struct im_worker *w, uint64_t to, const struct packet *p
     m.by = &mark;
     note.body_case = LIVE__NOTE__BODY_RESERVED;
     note.reserved = &m;
-    live_send_note(w, to, im_bare(p->from), &note);
+    live_send_note(w, to, address_bare_of(p->from), &note);
 }
 
 void live_send_barrier(struct im_worker *w, uint64_t to, struct span user, uint64_t ticket,

@@ -181,9 +181,9 @@ static bool session_mirror_is_good(const struct im_worker *w, const Live__Note *
     const struct span address = span_text(m->address);
     READ_OWNED Store__SessionRow *row = NULL;
     if (m->session_id.len != SESSION_ID_SIZE || im_resource(address).size == 0 ||
-        !span_is(im_bare(address), note->user))
+        !span_is(address_bare_of(address), note->user))
         return false;
-    if (abandoned_session_is(hashmap_find(&w->users, im_bare(address)),
+    if (abandoned_session_is(hashmap_find(&w->users, address_bare_of(address)),
                              span_of(m->session_id.data, SESSION_ID_SIZE)))
         return false;
     if (m->epoch == 0)
@@ -196,11 +196,11 @@ static bool session_mirror_is_good(const struct im_worker *w, const Live__Note *
 static struct live_session *session_mirror_new(struct im_worker *w, const Live__Session *m)
 {
     const struct span address = span_text(m->address);
-    struct user *u = user_made(w, im_bare(address));
+    struct user *u = user_made(w, address_bare_of(address));
     struct live_session *former = user_live(u, im_resource(address));
     struct live_session *l = mem_zeroed(1, sizeof(*l));
     memcpy(l->id, m->session_id.data, SESSION_ID_SIZE);
-    live_session_set_address(l, im_bare(address), im_resource(address));
+    live_session_set_address(l, address_bare_of(address), im_resource(address));
     session_mirror_add(w, u, l);
     if (former && former->is_replaced) {
         live_session_inherit(l, former);

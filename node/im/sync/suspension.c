@@ -21,12 +21,13 @@ static void suspension_send_directed(struct user *u, const struct live_session *
                                   l->is_suspended ? PRESENCE_UNAVAILABLE : PRESENCE_AVAILABLE,
                               .from = span_text(l->address)};
     for (size_t position = 0; hashmap_next(&l->directed, &position, &fields.to, NULL);) {
-        const bool has_broadcast = l->shown && user_has_subscriber(u, im_bare(fields.to));
+        const bool has_broadcast =
+            l->shown && user_has_subscriber(u, address_bare_of(fields.to));
         if (has_broadcast || !im_is_local(u->worker->im, fields.to) ||
             user_hides_from(u, l, fields.to, !l->is_suspended))
             continue;
         struct actor_msg *msg = actor_msg_new(ACTOR_MSG_PRESENCE);
-        actor_msg_add_user(msg, im_bare(fields.to));
+        actor_msg_add_user(msg, address_bare_of(fields.to));
         msg->presence = presence_new(&fields);
         msg->is_directed = true;
         actor_msg_send(u->worker, msg);

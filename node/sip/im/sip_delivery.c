@@ -167,8 +167,8 @@ static void sip_delivery_send_receipt(const struct sip_delivery *d)
 {
     CLEANUP(strbuf_done) struct strbuf payload = {0};
     READ_OWNED Store__RosterRow *row = NULL;
-    if (read_roster_item(im_view(d->context->im), span_text(d->user), im_bare(d->packet->from),
-                         &row) < 1)
+    if (read_roster_item(im_view(d->context->im), span_text(d->user),
+                         address_bare_of(d->packet->from), &row) < 1)
         return;
     stanza_payload_write_message(&(struct stanza_payload_message){.received_id = d->packet->id},
                                  &payload);
@@ -332,7 +332,7 @@ static void sip_delivery_attempt(struct sip_delivery *d)
         content.typing = STANZA_PAYLOAD_TYPING_UNKNOWN;
     if (p->room.size > 0) /* a notification would go to the whole room */
         content.wants_receipt = content.is_markable = false;
-    sip_address_to_uri(&from, span_is_none(p->room) ? im_bare(p->from) : p->room);
+    sip_address_to_uri(&from, span_is_none(p->room) ? address_bare_of(p->from) : p->room);
     sip_address_to_uri(&to, span_text(d->user));
     const struct message_body_envelope envelope = {
         .from = strbuf_span(&from),

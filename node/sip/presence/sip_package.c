@@ -4,6 +4,7 @@
 #include "base/util/arena.h"
 #include "base/util/cleanup.h"
 #include "base/util/decimal.h"
+#include "base/util/fnv.h"
 #include "base/util/mem.h"
 #include "node/sip/presence/sip_lamp.h"
 #include "node/sip/presence/sip_list.h"
@@ -26,9 +27,7 @@ struct sip_pidf_cache {
 
 uint64_t sip_package_hash(uint64_t tag, struct span bytes)
 {
-    tag ^= 0xcbf29ce484222325U; /* FNV-1a */
-    for (size_t i = 0; i < bytes.size; i++)
-        tag = (tag ^ (uint8_t)bytes.ptr[i]) * 0x100000001b3U;
+    tag = fnv_64_add(tag ^ FNV_64_START, bytes);
     return tag ? tag : 1;
 }
 

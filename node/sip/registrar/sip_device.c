@@ -2,23 +2,17 @@
 #include "node/sip/registrar/sip_device.h"
 
 #include "base/util/cleanup.h"
+#include "base/util/fnv.h"
 #include "cluster/services/config/cluster_settings.h"
 #include "node/im/hub/hub_publish.h"
 #include "proto/sip/sip_text.h"
-
-static uint64_t device_hash(uint64_t hash, struct span bytes)
-{
-    for (size_t i = 0; i < bytes.size; i++) /* FNV-1a */
-        hash = (hash ^ (uint8_t)bytes.ptr[i]) * 0x100000001b3U;
-    return hash;
-}
 
 uint64_t sip_device_of(const struct sip_incoming *request, bool *ret_is_direct)
 {
     const struct sip_msg *m = request->message;
     struct span last = SPAN_NONE;
     size_t count = 0;
-    uint64_t hash = 0xcbf29ce484222325U;
+    uint64_t hash = FNV_64_START;
     for (size_t i = 0; i < m->header_count; i++) {
         struct span list = m->headers[i].value;
         if (m->headers[i].name.size != strlen("Via") || !sip_text_is(m->headers[i].name, "Via"))
@@ -28,12 +22,12 @@ uint64_t sip_device_of(const struct sip_incoming *request, bool *ret_is_direct)
     }
     *ret_is_direct = count == 1 && request->admitted == SIP_ADMIT_USER;
     if (*ret_is_direct)
-        return device_hash(hash, span_of(&request->source, sizeof(request->source))) | 1;
+        return fnv_64_add(hash, span_of(&request->source, sizeof(request->source))) | 1;
     const struct span address = sip_text_param(last, "received");
     const struct span port = sip_text_param(last, "rport");
     if (port.size == 0)
-        hash = device_hash(hash, sip_text_value(last));
-    return device_hash(device_hash(hash, address), port) | 1;
+        hash = fnv_64_add(hash, sip_text_value(last));
+    return fnv_64_add(fnv_64_add(hash, address), port) | 1;
 }
 
 /* Seconds until the last reachable binding of the device expires; 0 if it has none. */

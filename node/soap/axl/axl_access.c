@@ -9,6 +9,7 @@
 #include "node/soap/axl/axl_record.h"
 #include "node/soap/axl/axl_schema.h"
 #include "proto/rpc/object/object_value.h"
+#include "proto/rpc/rpc_message.h"
 
 enum { ACCESS_MEMBERS_MAX = 1000 }; /* in one request */
 
@@ -322,7 +323,7 @@ static void access_save_next(struct axl_call *call, const void *reply)
         if (is_member == directory_appuser_has_role(user, group->role))
             continue;
         struct axl_input in = {.call = call,
-                               .object = object_value_new(user->base.descriptor, call->arena)};
+                               .object = rpc_message_new(call->arena, user->base.descriptor)};
         *object_value_version(in.object) = user->version;
         (void)axl_entity_set(&in, "member", "roles", is_member ? group->role : "");
         for (size_t i = 0; i < user->n_roles; i++)

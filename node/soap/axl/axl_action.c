@@ -16,6 +16,7 @@
 #include "proto/rpc/object/kinds_ldap.h"
 #include "proto/rpc/object/kinds_telephony.h"
 #include "proto/rpc/object/object_value.h"
+#include "proto/rpc/rpc_message.h"
 
 static void axl_get_version(struct axl_call *call)
 {
@@ -86,9 +87,8 @@ static void axl_do_ldap_sync(struct axl_call *call)
         (void)axl_call_fail(call, AXL_INVALID_VALUE, "sync must be true or false");
         return;
     }
-    void *request = object_value_new(start ? &admin__ldap_sync_request__descriptor
-                                           : &admin__object_request__descriptor,
-                                     call->arena);
+    void *request = rpc_message_new(call->arena, start ? &admin__ldap_sync_request__descriptor
+                                                       : &admin__object_request__descriptor);
     *object_value_name(request) = arena_text(call->arena, span_text(target));
     axl_call_ask(call, "LdapService", start ? "Sync" : "CancelSync", request,
                  &admin__job__descriptor, start ? axl_sync_started : axl_sync_cancelled);
@@ -188,7 +188,7 @@ static void axl_central_profile_stored(struct axl_call *call, const void *object
 static void axl_set_central_profile(struct axl_call *call)
 {
     const struct object_kind *kind = &kinds_telephony_central_profile;
-    struct axl_input in = {.call = call, .object = object_value_new(kind->type, call->arena)};
+    struct axl_input in = {.call = call, .object = rpc_message_new(call->arena, kind->type)};
     const char *name = axl_call_require(call, "name");
     void *stored = NULL;
     if (!name || !axl_entity_set(&in, "name", "name", name))

@@ -10,6 +10,7 @@
 #include "node/soap/axl/axl_object.h"
 #include "node/soap/axl/axl_record.h"
 #include "presenced/admin/v1/object.pb-c.h"
+#include "proto/rpc/rpc_message.h"
 
 /* Pairs of our name and AXL's. */
 static const char *const axl_ils_roles[][2] = {
@@ -97,7 +98,7 @@ static void axl_ils_update_config(struct axl_call *call)
     const struct xml_node *parent = call->arguments;
     const struct xml_node *server = xml_node_child(parent, "registrationServer", NULL);
     struct axl_input in = {.call = call,
-                           .object = object_value_new(kinds_ils_config.type, call->arena),
+                           .object = rpc_message_new(call->arena, kinds_ils_config.type),
                            .parent = parent};
     const char *role = axl_call_require(call, "role");
 
@@ -128,7 +129,7 @@ struct axl_ils_remotes axl_ils_remotes(const struct statedb_view *view, struct a
     for (size_t i = 0; i < added.count; i++)
         remotes.all[remotes.count++] = added.all[i];
     for (size_t i = 1; i < list->n_clusters; i++) {
-        Admin__RemoteCluster *remote = object_value_new(kinds_ils_remote.type, arena);
+        Admin__RemoteCluster *remote = rpc_message_new(arena, kinds_ils_remote.type);
         remote->name = list->clusters[i]->cluster_id;
         remote->uuid =
             arena_text(arena, span_text(axl_call_derive_uuid(arena, "ils", remote->name)));
@@ -203,7 +204,7 @@ static void axl_ils_add_remote(struct axl_call *call)
                                           {"caCertificate", "ca_certificate"},
                                           {0}};
     struct axl_input in = {.call = call,
-                           .object = object_value_new(kinds_ils_remote.type, call->arena),
+                           .object = rpc_message_new(call->arena, kinds_ils_remote.type),
                            .parent = xml_node_child(call->arguments, "remoteCluster", NULL)};
 
     if (!axl_call_child_text(in.parent, "clusterId")[0])
@@ -216,7 +217,7 @@ static void axl_ils_update_remote(struct axl_call *call)
 {
     const Admin__RemoteCluster *remote = axl_ils_target(call);
     struct axl_input in = {.call = call,
-                           .object = object_value_new(kinds_ils_remote.type, call->arena),
+                           .object = rpc_message_new(call->arena, kinds_ils_remote.type),
                            .parent = call->arguments};
 
     if (!remote || !axl_ils_read_uds(&in))

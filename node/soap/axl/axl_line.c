@@ -3,7 +3,6 @@
 
 #include <strings.h>
 
-#include "base/util/cleanup.h"
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/telephony/phone/phone_line.h"
 #include "node/soap/axl/axl_object.h"
@@ -22,16 +21,12 @@ static const char *line_number(const char *pattern)
 
 static const char *line_pattern(const Admin__Line *line, struct arena *arena)
 {
-    CLEANUP(strbuf_done) struct strbuf text = {0};
-    strbuf_printf(&text, "%s%s", line->number[0] == '+' ? "\\" : "", line->number);
-    return arena_text(arena, strbuf_span(&text));
+    return arena_printf(arena, "%s%s", line->number[0] == '+' ? "\\" : "", line->number);
 }
 
 static const char *line_name(const char *number, const char *partition, struct arena *arena)
 {
-    CLEANUP(strbuf_done) struct strbuf text = {0};
-    strbuf_printf(&text, "%s%s%s", number, partition[0] ? "@" : "", partition);
-    return arena_text(arena, strbuf_span(&text));
+    return arena_printf(arena, "%s%s%s", number, partition[0] ? "@" : "", partition);
 }
 
 /* 2: the line is in the partition; 1: it may be, since its partition was not stored; else 0. */

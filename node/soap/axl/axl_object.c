@@ -11,6 +11,7 @@
 #include "presenced/admin/v1/object.pb-c.h"
 #include "proto/rpc/object/kinds_directory.h"
 #include "proto/rpc/object/object_value.h"
+#include "proto/rpc/rpc_message.h"
 
 enum { AXL_PAGE_SIZE = 1000, AXL_TAGS_MAX = 256 };
 
@@ -151,7 +152,7 @@ static bool axl_read_object(struct axl_call *call, const struct xml_node *parent
 {
     const struct axl_entity *entity = call->entity;
     *in = (struct axl_input){.call = call,
-                             .object = object_value_new(entity->kind->type, call->arena),
+                             .object = rpc_message_new(call->arena, entity->kind->type),
                              .parent = parent};
     if (xml_node_child_count(parent) > AXL_TAGS_MAX)
         return axl_call_fail(call, AXL_INVALID_VALUE, "more than %d tags", AXL_TAGS_MAX);
@@ -179,7 +180,7 @@ void axl_object_save(const struct axl_input *in, const struct object_kind *kind,
                      const char *name, axl_call_then_fn then)
 {
     struct axl_call *call = in->call;
-    void *request = object_value_new(kind->request, call->arena);
+    void *request = rpc_message_new(call->arena, kind->request);
     *object_value_name(request) =
         name ? arena_text(call->arena, span_text(name)) : *object_value_name(in->object);
     *(void **)object_value_at(request, "object") = in->object;

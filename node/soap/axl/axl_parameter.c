@@ -14,6 +14,7 @@
 #include "presenced/admin/v1/admin.pb-c.h"
 #include "proto/rpc/object/kinds_phone.h"
 #include "proto/rpc/object/object_value.h"
+#include "proto/rpc/rpc_message.h"
 
 #define AXL_ENTERPRISE_NODE    "EnterpriseWideData"
 #define AXL_ENTERPRISE_SERVICE "Enterprise Wide"
@@ -166,7 +167,7 @@ static void axl_mark_trunk(struct axl_call *call, const char *name, bool is_publ
                            axl_call_then_fn then)
 {
     struct axl_input in = {.call = call,
-                           .object = object_value_new(kinds_phone_trunk.type, call->arena)};
+                           .object = rpc_message_new(call->arena, kinds_phone_trunk.type)};
     (void)axl_entity_set(&in, "value", "is_publish_trunk", is_published ? "true" : "false");
     axl_object_save(&in, &kinds_phone_trunk, name, then);
 }

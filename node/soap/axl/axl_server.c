@@ -10,6 +10,7 @@
 #include "node/soap/axl/axl_object.h"
 #include "proto/rpc/object/kinds_directory.h"
 #include "proto/rpc/object/object_value.h"
+#include "proto/rpc/rpc_message.h"
 
 static const struct topology_node axl_enterprise_node = {
     .name = "EnterpriseWideData", .address = "", .group = ""};
@@ -162,7 +163,7 @@ static void axl_assign_found_user(struct axl_call *call, const void *object)
 {
     const Admin__EndUser *user = object;
     struct axl_input in = {.call = call,
-                           .object = object_value_new(kinds_directory_user.type, call->arena)};
+                           .object = rpc_message_new(call->arena, kinds_directory_user.type)};
     if (!axl_is_presence_user(call, user))
         (void)axl_call_fail(call, AXL_INVALID_VALUE,
                             "user %s is not enabled for IM and presence in this cluster",

@@ -2,6 +2,7 @@
 #include "node/soap/epas/epas_list.h"
 
 #include "proto/rpc/object/object_value.h"
+#include "proto/rpc/rpc_message.h"
 
 struct epas_step {
     struct epas_step *next;
@@ -19,7 +20,7 @@ void *epas_list_add(struct epas_call *call, struct epas_entry *entry,
                     const ProtobufCMessageDescriptor *type, bool is_optional)
 {
     struct epas_step *step = arena_zeroed(call->arena, sizeof(*step));
-    void *body = object_value_new(type, call->arena);
+    void *body = rpc_message_new(call->arena, type);
     const ProtobufCFieldDescriptor *field = store__command__descriptor.fields;
     while (field->descriptor != type)
         field++;

@@ -40,22 +40,19 @@ void pws_call_replicate(struct pws_call *call, void (*next)(struct pws_call *cal
 
 const char *pws_call_url(struct httpd_request *http, const char *path)
 {
-    CLEANUP(strbuf_done) struct strbuf url = {0};
-    strbuf_printf(&url, "%s%s%s", http->is_tls ? "https" : "http",
-                  oauth_call_url(http, PWS_REQUEST_PATH) + strlen("https"), path);
-    return arena_text(&http->message.arena, strbuf_span(&url));
+    return arena_printf(&http->message.arena, "%s%s%s", http->is_tls ? "https" : "http",
+                        oauth_call_url(http, PWS_REQUEST_PATH) + strlen("https"), path);
 }
 
 void pws_call_begin(struct pws_call *call)
 {
-    CLEANUP(strbuf_done) struct strbuf name = {0};
     if (!call->request.is_soap) {
         xml_builder_declaration(&call->out);
         return;
     }
-    strbuf_printf(&name, "%sResponse", pws_request_name(call->request.operation));
     soap_envelope_begin(&call->out, call->request.version);
-    xml_builder_open(&call->out, arena_text(call->arena, strbuf_span(&name)));
+    xml_builder_open(&call->out, arena_printf(call->arena, "%sResponse",
+                                              pws_request_name(call->request.operation)));
     xml_builder_attr(&call->out, "xmlns", SPAN(PWS_NS));
 }
 

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "node/soap/pws/pws_session.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/read/read.h"
 #include "replication/replica.h"
 
@@ -19,8 +20,7 @@ static char *pws_listing_text(struct pws_admin_query *q, const char *text)
 
 static void *pws_listing_session(struct pws_admin_query *q, const struct pws_entry *e)
 {
-    Admin__PwsSession *row = arena_zeroed(&q->arena, sizeof(*row));
-    admin__pws_session__init(row);
+    Admin__PwsSession *row = RPC_MESSAGE_NEW(&q->arena, admin__pws_session);
     row->application = pws_listing_text(q, e->value->application);
     row->user = pws_listing_text(q, e->value->user);
     row->expires_seconds = (uint32_t)(pws_store_left_ms(e) / 1000);
@@ -29,10 +29,9 @@ static void *pws_listing_session(struct pws_admin_query *q, const struct pws_ent
 
 static void *pws_listing_endpoint(struct pws_admin_query *q, const struct pws_entry *e)
 {
-    Admin__PwsEndpoint *row = arena_zeroed(&q->arena, sizeof(*row));
+    Admin__PwsEndpoint *row = RPC_MESSAGE_NEW(&q->arena, admin__pws_endpoint);
     const struct pws_entry *failure =
         pws_store_find(e->service, PWS_FAILURE, e->id, e->value->uid);
-    admin__pws_endpoint__init(row);
     row->id = e->id;
     row->application = pws_listing_text(q, e->value->application);
     row->url = arena_text(&q->arena, span_of(e->value->url, strcspn(e->value->url, "?")));
@@ -44,10 +43,9 @@ static void *pws_listing_endpoint(struct pws_admin_query *q, const struct pws_en
 
 static void *pws_listing_subscription(struct pws_admin_query *q, const struct pws_entry *e)
 {
-    Admin__PwsSubscription *row = arena_zeroed(&q->arena, sizeof(*row));
+    Admin__PwsSubscription *row = RPC_MESSAGE_NEW(&q->arena, admin__pws_subscription);
     const struct pws_entry *notifier = pws_store_find(e->service, PWS_NOTIFIER, e->id, NULL);
     READ_OWNED Store__NodeRow *node = NULL;
-    admin__pws_subscription__init(row);
     row->id = e->id;
     row->application = pws_listing_text(q, e->value->application);
     row->user = pws_listing_text(q, e->value->user);

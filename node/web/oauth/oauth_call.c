@@ -222,9 +222,8 @@ static const char *oauth_call_origin(struct httpd_request *http)
 
 const char *oauth_call_url(struct httpd_request *http, const char *path)
 {
-    CLEANUP(strbuf_done) struct strbuf url = {0};
-    strbuf_printf(&url, "%s%.*s%s", oauth_call_origin(http), SPAN_ARG(http->prefix), path);
-    return arena_text(&http->message.arena, strbuf_span(&url));
+    return arena_printf(&http->message.arena, "%s%.*s%s", oauth_call_origin(http),
+                        SPAN_ARG(http->prefix), path);
 }
 
 bool oauth_call_is_cross_site(struct oauth_call *call)

@@ -326,7 +326,6 @@ static const char *sso_choose_base(const struct sso_login *login, const char *as
 void sso_login_begin(struct sso_login *login, const char *provider, enum sso_purpose purpose,
                      struct span query)
 {
-    CLEANUP(strbuf_done) struct strbuf callback = {0};
     struct oauth_call *call = login->call;
     const char *asked = oauth_call_url(call->http, ""), *base = sso_choose_base(login, asked);
     login->purpose = purpose;
@@ -350,8 +349,8 @@ void sso_login_begin(struct sso_login *login, const char *provider, enum sso_pur
     }
     const bool is_saml = sso_site_is_saml(login->provider);
     login->is_forced = login->is_forced || sso_login_age_max(login) == 0;
-    strbuf_printf(&callback, "%s%s", base, is_saml ? SSO_SITE_SAML_PATH : SSO_SITE_OIDC_PATH);
-    login->callback = arena_text(call->arena, strbuf_span(&callback));
+    login->callback = arena_printf(call->arena, "%s%s", base,
+                                   is_saml ? SSO_SITE_SAML_PATH : SSO_SITE_OIDC_PATH);
     login->id = sso_random_text(call->arena, "_", SSO_ID_SIZE); /* a valid XML ID */
     login->verifier = is_saml ? "" : sso_random_text(call->arena, "", SSO_VERIFIER_SIZE);
     (is_saml ? sso_saml_begin : sso_oidc_begin)(login);

@@ -31,9 +31,7 @@ struct uds_call *uds_call_new(struct httpd_request *request, struct web_context 
 
 struct span uds_call_url(struct uds_call *call, const char *path)
 {
-    CLEANUP(strbuf_done) struct strbuf url = {0};
-    strbuf_printf(&url, "%s%s", call->base, path);
-    return arena_copy(call->arena, strbuf_span(&url));
+    return span_text(arena_printf(call->arena, "%s%s", call->base, path));
 }
 
 struct span uds_call_user_url(struct uds_call *call, const Admin__EndUser *user,

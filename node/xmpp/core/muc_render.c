@@ -67,9 +67,9 @@ struct span muc_render_occupant_id(struct arena *arena, struct span secret, stru
     CLEANUP(strbuf_done) struct strbuf person = {0};
 
     if (!holder)
-        return muc_presence_occupant_id(arena, secret, im_bare(address));
+        return muc_presence_occupant_id(arena, secret, address_bare_of(address));
     /* No bare JID has a slash. */
-    strbuf_printf(&person, "%.*s/%" PRIu64, SPAN_ARG(im_bare(address)), holder);
+    strbuf_printf(&person, "%.*s/%" PRIu64, SPAN_ARG(address_bare_of(address)), holder);
     return muc_presence_occupant_id(arena, secret, strbuf_span(&person));
 }
 
@@ -282,7 +282,7 @@ void muc_render_add_sender(struct arena *arena, struct xml_node *message,
         return;
     struct xml_node *x = xml_node_add_new(arena, message, "x", XMPP_NS_MUC_USER);
     xml_node_set(arena, xml_node_add_new(arena, x, "item", XMPP_NS_MUC_USER), "jid",
-                 im_bare(p->from));
+                 address_bare_of(p->from));
 }
 
 struct xml_node *muc_render_sent(struct arena *arena, const struct packet *p)

@@ -6,6 +6,7 @@
 #include "base/util/arena.h"
 #include "base/util/decimal.h"
 #include "proto/auth/address.h"
+#include "proto/rpc/rpc_message.h"
 #include "proto/xmpp/core/dataform.h"
 #include "proto/xmpp/core/xmpp_ns.h"
 #include "replication/read/read_privacy.h"
@@ -74,10 +75,9 @@ Store__PrivacyList *privacy_xml_read(const struct xml_node *element, struct aren
                                      enum stanza_error_condition *ret_condition)
 {
     const struct span name = xml_node_attr(element, "name");
-    Store__PrivacyList *list = arena_zeroed(arena, sizeof(*list));
+    Store__PrivacyList *list = RPC_MESSAGE_NEW(arena, store__privacy_list);
 
     *ret_condition = STANZA_ERROR_BAD_REQUEST;
-    store__privacy_list__init(list);
     if (name.size > READ_PRIVACY_NAME_MAX)
         return NULL;
     if (name.size > 0)

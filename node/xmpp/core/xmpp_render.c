@@ -356,8 +356,9 @@ static void render_temporary(const struct xmpp_session *f, const struct presence
                              struct strbuf *out)
 {
     CLEANUP(arena_done) struct arena arena = {0};
-    struct xml_node *n = stanza_new(&arena, STANZA_MESSAGE, STANZA_HEADLINE, im_bare(p->from),
-                                    session_info_address(f->session), SPAN_NONE);
+    struct xml_node *n =
+        stanza_new(&arena, STANZA_MESSAGE, STANZA_HEADLINE, address_bare_of(p->from),
+                   session_info_address(f->session), SPAN_NONE);
     struct xml_node *event = xml_node_add_new(&arena, n, "event", XMPP_NS_PUBSUB_EVENT);
     struct xml_node *items = xml_node_add_new(&arena, event, "items", XMPP_NS_PUBSUB_EVENT);
     struct xml_node *item = xml_node_add_new(&arena, items, "item", XMPP_NS_PUBSUB_EVENT);

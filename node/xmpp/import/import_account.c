@@ -6,6 +6,7 @@
 #include "base/util/base64.h"
 #include "base/util/cleanup.h"
 #include "proto/auth/verifier_record.h"
+#include "proto/rpc/rpc_message.h"
 #include "proto/xmpp/core/xmpp_ns.h"
 #include "replication/read/read_account.h"
 
@@ -48,8 +49,7 @@ static Store__Verifier *account_verifier(const struct xep0227_import *in,
                           base64_size(scram_verifier_key_size(kind));
     const unsigned long iterations =
         strtoul(import_output_text(in, xml_node_text(count, in->arena)), NULL, 10);
-    Store__Verifier *v = arena_zeroed(in->arena, sizeof(*v));
-    store__verifier__init(v);
+    Store__Verifier *v = RPC_MESSAGE_NEW(in->arena, store__verifier);
     v->kind = (Store__Verifier__Kind)kind;
     v->iterations = iterations > UINT32_MAX ? 0 : (uint32_t)iterations;
     v->salt = account_bytes(in, n, "salt", is_twice);
@@ -60,8 +60,7 @@ static Store__Verifier *account_verifier(const struct xep0227_import *in,
 
 static Store__UserPut *account_new_put(const struct xep0227_import *in)
 {
-    Store__UserPut *put = arena_zeroed(in->arena, sizeof(*put));
-    store__user_put__init(put);
+    Store__UserPut *put = RPC_MESSAGE_NEW(in->arena, store__user_put);
     put->mode = in->is_new ? STORE__USER_PUT__MODE__CREATE : STORE__USER_PUT__MODE__REPLACE;
     put->user = import_output_user(in);
     return put;
@@ -97,12 +96,10 @@ static void account_add_hold(struct xep0227_import *in)
         in->skipped++;
         return;
     }
-    Store__ArchivePolicySet *set = arena_zeroed(in->arena, sizeof(*set));
-    store__archive_policy_set__init(set);
+    Store__ArchivePolicySet *set = RPC_MESSAGE_NEW(in->arena, store__archive_policy_set);
     set->users = arena_zeroed(in->arena, sizeof(char *));
     set->users[set->n_users++] = import_output_user(in);
-    set->policy = arena_zeroed(in->arena, sizeof(*set->policy));
-    store__archive_policy__init(set->policy);
+    set->policy = RPC_MESSAGE_NEW(in->arena, store__archive_policy);
     set->policy->kind = STORE__ARCHIVE_POLICY__KIND__HOLD;
     import_output_add(in, STORE__COMMAND__BODY_ARCHIVE_POLICY_SET)->archive_policy_set = set;
 }

@@ -2,6 +2,8 @@
 #include "node/xmpp/import/import_earlier.h"
 
 #include "base/util/cleanup.h"
+#include "proto/auth/address.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/read/read_address.h"
 #include "replication/read/read_compliance.h"
 #include "replication/read/read_expiry.h"
@@ -36,8 +38,7 @@ uint64_t import_earlier_begin(struct xep0227_import *in, Store__MessagePut *put)
     const uint64_t key[] = {read_history_fingerprint(put), put->original_us};
     uint32_t *count = earlier_state(in, "equal", span_of(key, sizeof(key)), sizeof(*count));
 
-    put->imported = arena_zeroed(in->arena, sizeof(*put->imported));
-    store__imported__init(put->imported);
+    put->imported = RPC_MESSAGE_NEW(in->arena, store__imported);
     put->imported->ordinal = (*count)++;
     return key[0];
 }
@@ -120,7 +121,7 @@ static bool earlier_live_row(uint64_t position, const Store__ComplianceRow *row,
     struct earlier_live *live = arg;
     const struct span from = span_text(row->from), wanted = span_text(live->put->from);
     /* A room's copy for an occupant comes from room/nick. */
-    const bool is_copy = span_is(span_first(wanted, span_index(wanted, '/')), row->room);
+    const bool is_copy = span_is(address_bare_of(wanted), row->room);
 
     (void)position;
     live->next_us = MIN(live->next_us, row->stamp_us);

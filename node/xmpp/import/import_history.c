@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/xmpp/import/import_history.h"
 
-#include "base/util/cleanup.h"
 #include "base/util/utc_time.h"
 #include "cluster/services/directory/directory_domain.h"
 #include "node/xmpp/import/import_archived.h"
@@ -268,7 +267,6 @@ static Store__MessagePut *history_convert(struct import_migration *m,
 static void history_add_groupchat(struct import_migration *m,
                                   const Admin__MigratedMessage *item)
 {
-    CLEANUP(strbuf_done) struct strbuf occupant = {0};
     const struct import_room *room =
         import_rooms_find(m, item->recipient, item->is_recipient_planned);
     if (!room)
@@ -276,8 +274,8 @@ static void history_add_groupchat(struct import_migration *m,
     const struct span address = span_text(room->address);
     const char *sender = import_migration_bare(m, item->sender);
     const bool is_unknown = sender && strcmp(sender, room->former) == 0;
-    strbuf_printf(&occupant, "%s/%s", room->address, item->nick);
-    const struct span to = arena_copy(m->in.arena, strbuf_span(&occupant));
+    const struct span to =
+        span_text(arena_printf(m->in.arena, "%s/%s", room->address, item->nick));
     struct history_message h = {
         .m = m, .put = history_convert(m, item, is_unknown ? to : span_text(item->sender), to)};
     if (!h.put)

@@ -5,6 +5,8 @@
 #include "node/xmpp/import/import_merge.h"
 #include "node/xmpp/pep/iq_pubsub.h"
 #include "node/xmpp/pep/pep_batch.h"
+#include "proto/auth/address.h"
+#include "proto/rpc/rpc_message.h"
 #include "proto/xmpp/core/dataform.h"
 #include "proto/xmpp/core/xmpp_ns.h"
 #include "proto/xmpp/ext/bookmarks.h"
@@ -14,8 +16,8 @@
 
 static void import_add_steps(struct xep0227_import *in, const struct pep_batch *steps)
 {
-    Store__ItemsChange *change = arena_zeroed(in->arena, sizeof(*change));
-    store__items_change__init(change); /* no quota: the source server accepted the data */
+    Store__ItemsChange *change = RPC_MESSAGE_NEW(in->arena, store__items_change);
+    /* no quota: the source server accepted the data */
     change->user = import_output_user(in);
     change->steps = steps->steps;
     change->n_steps = steps->count;
@@ -243,7 +245,7 @@ static void import_refuse_members(struct xep0227_import *in, const struct xml_no
     for (const struct xml_node *n = xml_node_child(list, NULL, NULL); n;
          n = xml_node_next(n, NULL, NULL)) {
         const struct span jid = xml_node_attr(n, "jid");
-        if (span_is(span_first(jid, span_index(jid, '/')), in->user))
+        if (span_is(address_bare_of(jid), in->user))
             continue;
         if (xml_node_is(n, "subscription", NULL))
             import_output_warn(in, "explicit PEP subscriptions are not imported");

@@ -7,6 +7,7 @@
 #include "node/xmpp/import/import_earlier.h"
 #include "node/xmpp/import/import_merge.h"
 #include "proto/auth/address.h"
+#include "proto/rpc/rpc_message.h"
 #include "proto/xml/xml_writer.h"
 #include "proto/xmpp/core/xmpp_ns.h"
 #include "proto/xmpp/core/xmpp_time.h"
@@ -60,8 +61,7 @@ Store__MessagePut *import_messages_convert(struct xep0227_import *in, struct xml
         import_output_refuse(in, n, "not a valid message in the namespace jabber:client");
         return NULL;
     }
-    Store__MessagePut *put = arena_zeroed(in->arena, sizeof(*put));
-    store__message_put__init(put);
+    Store__MessagePut *put = RPC_MESSAGE_NEW(in->arena, store__message_put);
     put->from = import_output_address(in, stanza.from);
     put->to = stanza.to.size ? import_output_address(in, stanza.to) : import_output_user(in);
     if (!put->from || !put->to) {
@@ -138,7 +138,7 @@ void import_messages_offline(struct xep0227_import *in, const struct xml_node *e
 static bool import_is_user(const struct xep0227_import *in, const char *address)
 {
     const struct span text = span_text(address);
-    return span_is(span_first(text, span_index(text, '/')), in->user);
+    return span_is(address_bare_of(text), in->user);
 }
 
 /* Whether a user of the message was erased, it was retracted, or a purge covers it that is

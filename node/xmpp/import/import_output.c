@@ -10,6 +10,7 @@
 #include "base/util/utf8.h"
 #include "node/im/core/packet.h"
 #include "proto/auth/address.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/read/read_source.h"
 
 static void *import_grown(struct arena *arena, void *former, size_t count, size_t *capacity)
@@ -25,8 +26,7 @@ static void *import_grown(struct arena *arena, void *former, size_t count, size_
 
 Store__Command *import_output_add(struct xep0227_import *in, Store__Command__BodyCase what)
 {
-    Store__Command *command = arena_zeroed(in->arena, sizeof(*command));
-    store__command__init(command);
+    Store__Command *command = RPC_MESSAGE_NEW(in->arena, store__command);
     command->body_case = what;
     if (in->digest)
         read_source_attach(command, STEAL(in->digest), in->arena);

@@ -4,6 +4,7 @@
 #include "base/util/utf8.h"
 #include "node/xmpp/muc/muc_iq_owner.h"
 #include "proto/rpc/object/object_value.h"
+#include "proto/rpc/rpc_message.h"
 #include "proto/xml/xml_document.h"
 #include "proto/xmpp/core/dataform.h"
 #include "proto/xmpp/core/xmpp_ns.h"
@@ -174,10 +175,9 @@ Store__RoomConfig *import_room_config_merge(struct import_migration *m, Store__S
                                             const Store__RoomConfig *here, bool is_guess)
 {
     struct arena *arena = m->in.arena;
-    Store__RoomConfig *merged = arena_zeroed(arena, sizeof(*merged));
+    Store__RoomConfig *merged = RPC_MESSAGE_NEW(arena, store__room_config);
     bool is_changed = false;
 
-    store__room_config__init(merged);
     merged->is_persistent = here->is_persistent;
     merged->is_passing = here->is_passing;
     known->n_values = IMPORT_ROOM_CONFIG_OPTIONS;

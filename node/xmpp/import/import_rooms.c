@@ -7,6 +7,7 @@
 #include "node/xmpp/import/import_room_config.h"
 #include "proto/archive/message_text.h"
 #include "proto/auth/address.h"
+#include "proto/rpc/rpc_message.h"
 #include "proto/xmpp/core/xmpp_ns.h"
 #include "replication/apply/chat/apply_room.h"
 #include "replication/read/read_history.h"
@@ -94,8 +95,7 @@ const struct import_room *import_rooms_find(struct import_migration *m, const ch
 Store__RoomChange *import_rooms_change(struct import_migration *m,
                                        const struct import_room *room)
 {
-    Store__RoomChange *change = arena_zeroed(m->in.arena, sizeof(*change));
-    store__room_change__init(change);
+    Store__RoomChange *change = RPC_MESSAGE_NEW(m->in.arena, store__room_change);
     change->room = room->address;
     change->is_imported = true;
     change->steps = arena_zeroed(m->in.arena, IMPORT_ROOMS_STEPS_MAX * sizeof(void *));
@@ -106,8 +106,7 @@ Store__RoomChange *import_rooms_change(struct import_migration *m,
 Store__RoomStep *import_rooms_step(struct import_migration *m, Store__RoomChange *change,
                                    char *address, Store__RoomAffiliation affiliation)
 {
-    Store__RoomStep *step = arena_zeroed(m->in.arena, sizeof(*step));
-    store__room_step__init(step);
+    Store__RoomStep *step = RPC_MESSAGE_NEW(m->in.arena, store__room_step);
     step->address = address;
     step->affiliation = affiliation;
     change->steps[change->n_steps++] = step;

@@ -6,6 +6,7 @@
 #include "node/xmpp/core/privacy_xml.h"
 #include "node/xmpp/import/import_merge.h"
 #include "proto/auth/address.h"
+#include "proto/rpc/rpc_message.h"
 #include "proto/xml/xml_writer.h"
 #include "replication/read/read.h"
 #include "replication/read/read_privacy.h"
@@ -59,8 +60,7 @@ static Store__RosterRow *import_contact(struct xep0227_import *in, const struct 
     }
     if (!import_merge_wants(in, kind, contact, import_has_part(row, is_request)))
         return NULL;
-    Store__RosterPut *put = arena_zeroed(in->arena, sizeof(*put));
-    store__roster_put__init(put);
+    Store__RosterPut *put = RPC_MESSAGE_NEW(in->arena, store__roster_put);
     put->user = import_output_user(in);
     put->contact = import_output_text(in, contact);
     put->row = row;
@@ -123,8 +123,7 @@ static void import_block(struct xep0227_import *in, const struct xml_node *n,
         in->view && read_is_blocked(in->view, span_text(in->user), span_text(blocked)) == 1;
     if (!import_merge_wants(in, "block", span_text(blocked), is_present))
         return;
-    Store__BlockSet *set = arena_zeroed(in->arena, sizeof(*set));
-    store__block_set__init(set);
+    Store__BlockSet *set = RPC_MESSAGE_NEW(in->arena, store__block_set);
     set->user = import_output_user(in);
     set->add = arena_zeroed(in->arena, sizeof(char *));
     set->add[set->n_add++] = blocked;
@@ -152,11 +151,9 @@ static void import_add_lists(struct xep0227_import *in, Store__PrivacyLists *lis
     }
     if (!import_merge_wants(in, "privacy", strbuf_span(&names), is_present))
         return;
-    Store__BlockSet *set = arena_zeroed(in->arena, sizeof(*set));
-    store__block_set__init(set);
+    Store__BlockSet *set = RPC_MESSAGE_NEW(in->arena, store__block_set);
     set->user = import_output_user(in);
-    set->privacy = arena_zeroed(in->arena, sizeof(*set->privacy));
-    store__privacy_change__init(set->privacy);
+    set->privacy = RPC_MESSAGE_NEW(in->arena, store__privacy_change);
     set->privacy->kind = STORE__PRIVACY_CHANGE__KIND__MERGE;
     set->privacy->merged = lists;
     import_output_add(in, STORE__COMMAND__BODY_BLOCK_SET)->block_set = set;
@@ -166,11 +163,10 @@ static void import_add_lists(struct xep0227_import *in, Store__PrivacyLists *lis
 static bool import_privacy_lists(struct xep0227_import *in, const struct xml_node *element,
                                  struct span standard)
 {
-    Store__PrivacyLists *lists = arena_zeroed(in->arena, sizeof(*lists));
+    Store__PrivacyLists *lists = RPC_MESSAGE_NEW(in->arena, store__privacy_lists);
     enum stanza_error_condition condition;
     bool has_rules = false;
 
-    store__privacy_lists__init(lists);
     lists->default_list = arena_text(in->arena, standard.size ? standard : SPAN(""));
     lists->lists = arena_zeroed(in->arena, xml_node_child_count(element) * sizeof(void *));
     for (const struct xml_node *n = xml_node_child(element, "list", NULL); n;

@@ -7,12 +7,14 @@
 #include "base/util/strbuf.h"
 #include "node/xmpp/iq/adhoc_result.h"
 #include "presenced/admin/v1/admin.pb-c.h"
+#include "proto/auth/address.h"
+#include "proto/rpc/rpc_message.h"
 #include "proto/xmpp/core/dataform.h"
 #include "proto/xmpp/core/xmpp_ns.h"
 
 #define API(service, method)  "/presenced.admin.v1." service "/" method
 #define ADMIN_NODE(word)      XMPP_NS_ADMIN "#" word
-#define REQUEST(plan_, type_) request_new((plan_), &admin__##type_##__descriptor)
+#define REQUEST(plan_, type_) RPC_MESSAGE_NEW((plan_)->arena, admin__##type_)
 
 /* Form fields, as a bit mask. */
 enum admin_field {
@@ -80,14 +82,6 @@ static struct span form_lines(const struct adhoc_admin_plan *plan, const char *v
 }
 
 /* ---- API calls --------------------------------------------------------------------------- */
-
-static void *request_new(const struct adhoc_admin_plan *plan,
-                         const ProtobufCMessageDescriptor *type)
-{
-    ProtobufCMessage *message = arena_zeroed(plan->arena, type->sizeof_message);
-    protobuf_c_message_init(type, message);
-    return message;
-}
 
 static void plan_call(struct adhoc_admin_plan *plan, const char *path, const void *request,
                       const ProtobufCMessageDescriptor *answer)
@@ -345,7 +339,7 @@ const char *adhoc_admin_refusal(const struct adhoc_admin *command)
 static void plan_for(struct adhoc_admin_plan *plan, struct span user)
 {
     const bool is_account = plan->command->plan != plan_end_session;
-    plan->command->plan(plan, is_account ? span_first(user, span_index(user, '/')) : user);
+    plan->command->plan(plan, is_account ? address_bare_of(user) : user);
 }
 
 static void plan_each(struct adhoc_admin_plan *plan)

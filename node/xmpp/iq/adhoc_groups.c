@@ -79,12 +79,10 @@ struct groups_offer {
 static void groups_offer(struct groups_offer *offer, uint64_t id,
                          const Store__ContactGroupRow *row)
 {
-    CLEANUP(strbuf_done) struct strbuf label = {0};
-
-    strbuf_printf(&label, "%s (%u)", row->options->name, row->member_count);
     dataform_add_option(offer->arena, offer->field, decimal_text(offer->arena, id));
     xml_node_set(offer->arena, offer->field->last_child, "label",
-                 arena_copy(offer->arena, strbuf_span(&label)));
+                 span_text(arena_printf(offer->arena, "%s (%u)", row->options->name,
+                                        row->member_count)));
     offer->count++;
 }
 

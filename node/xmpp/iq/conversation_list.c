@@ -158,7 +158,7 @@ static void list_find(struct list_builder *l)
     if (list->has_chats && !only.size)
         list_check(l, read_conversation_chats(list->view, list->user, list_add_chat, l));
     else if (list->has_chats && hashmap_count(&l->entries) == 0)
-        list_add_chat(im_bare(only), (struct read_conversation_hint){0}, l);
+        list_add_chat(address_bare_of(only), (struct read_conversation_hint){0}, l);
     /* The archive has no index by occupant. */
     for (size_t at = 0; hashmap_next(&l->private_rooms, &at, &room, NULL);)
         conversation_scan_rows(&l->scan, &(struct conversation_scan_entry){.address = room},
@@ -173,7 +173,7 @@ static bool list_is_occupant(struct list_builder *l, struct span room)
 
     if (l->list->request)
         READ_EACH (read_room_occupants, it, l->list->view, room, NULL)
-            if (span_equal(im_bare(span_text(it.row->address)), l->list->user))
+            if (span_equal(address_bare_of(span_text(it.row->address)), l->list->user))
                 return true;
     READ_EACH (read_sessions_of, it, l->list->view, l->list->user, &rc) {
         READ_OWNED Store__RoomOccupantRow *occupant = NULL;

@@ -7,6 +7,7 @@
 #include "cluster/services/directory/directory_profile.h"
 #include "node/im/core/packet.h"
 #include "node/xmpp/pep/pep_batch.h"
+#include "proto/rpc/rpc_message.h"
 #include "proto/xml/xml_node.h"
 #include "proto/xmpp/ext/bookmarks.h"
 #include "replication/read/read_item.h"
@@ -99,11 +100,10 @@ static Peering__ListRoomsRequest *hosted_request(struct conversation_list *list,
                                                  bool wants_messages)
 {
     struct arena *arena = &list->arena;
-    Peering__ListRoomsRequest *request = arena_zeroed(arena, sizeof(*request));
+    Peering__ListRoomsRequest *request = RPC_MESSAGE_NEW(arena, peering__list_rooms_request);
     const struct span name = directory_profile_roster_name(
         list->view, directory_profile_visibility(list->view), list->user, true, arena);
 
-    peering__list_rooms_request__init(request);
     request->user = arena_text(arena, list->user);
     request->name = arena_text(arena, name.size ? name : SPAN(""));
     request->room = arena_text(arena, list->only.size ? list->only : SPAN(""));
@@ -168,8 +168,7 @@ int conversation_peer_answer(struct conversation_list *list, Peering__ListedRoom
     ret_answer->entries = arena_zeroed(&list->arena, (list->count + 1) * sizeof(void *));
     for (size_t i = 0; i < list->count; i++) {
         const struct conversation_scan_entry *e = list->page[i];
-        Peering__ListedRoom *room = arena_zeroed(&list->arena, sizeof(*room));
-        peering__listed_room__init(room);
+        Peering__ListedRoom *room = RPC_MESSAGE_NEW(&list->arena, peering__listed_room);
         room->room = arena_text(&list->arena, e->address);
         room->name = arena_text(&list->arena, e->name.size ? e->name : SPAN(""));
         room->stamp_us = e->stamp_us;

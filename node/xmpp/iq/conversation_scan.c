@@ -124,7 +124,7 @@ bool conversation_scan_is_mention(const struct read_archive_row *row, struct roo
     const Store__MessageRow *m = row->message;
     const struct xml_node *n = newest_content(m, &arena);
 
-    if (!n || span_equal(im_bare(span_text(m->from)), who->user))
+    if (!n || span_equal(address_bare_of(span_text(m->from)), who->user))
         return false;
     const struct xml_node *replace = xml_node_child(n, "replace", XMPP_NS_CORRECT);
     const struct span id = replace ? xml_node_attr(replace, "id") : span_text(m->id);
@@ -145,7 +145,7 @@ static bool newest_is_own(const struct read_archive_row *row, const struct newes
 {
     struct conversation_scan *s = c->scan;
 
-    if (!span_equal(im_bare(span_text(row->message->from)), s->user))
+    if (!span_equal(address_bare_of(span_text(row->message->from)), s->user))
         return false;
     return !c->entry->is_room ||
            conversation_scan_check(
@@ -312,7 +312,7 @@ static bool newest_corrects(const struct newest_rows *r, size_t at, const struct
     const struct packet *correction = r->rows[at].packet;
 
     return r->rows[at].corrects.size && span_equal(r->rows[at].corrects, p->id) &&
-           span_equal(im_bare(correction->from), im_bare(p->from));
+           span_equal(address_bare_of(correction->from), address_bare_of(p->from));
 }
 
 void conversation_scan_last(struct conversation_scan *s, struct conversation_scan_entry *e)

@@ -367,7 +367,7 @@ void iq_inbox_handle(struct xmpp_iq *iq, const struct xml_node *payload)
     r->is_degraded = iq->worker->degraded.is_on || (spool && spool_is_catching_up(spool));
     xmpp_iq_ticket(iq, &r->ticket);
     r->list.view = xmpp_iq_view(iq);
-    r->list.user = im_bare(r->address);
+    r->list.user = address_bare_of(r->address);
     r->list.domain = im_domain(iq->xmpp->im);
     r->list.has_rooms = im_worker_settings(iq->worker)->has_rooms;
     if (iq->stanza->type != STANZA_GET || !inbox_parse(payload, &r->list, &condition)) {

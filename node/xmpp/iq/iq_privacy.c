@@ -69,7 +69,7 @@ static bool privacy_check(const struct xmpp_iq *iq, const Store__PrivacyList *li
             (void)hashmap_set(&groups, span_text(item->value), item);
         blocks_self =
             blocks_self || (read_privacy_is_block(item) &&
-                            span_equal(im_bare(span_text(item->value)), iq->requester));
+                            span_equal(address_bare_of(span_text(item->value)), iq->requester));
     }
     if (hashmap_count(&groups) > 0)
         (void)read_roster(xmpp_iq_view(iq), iq->requester, privacy_strike_groups, &groups);

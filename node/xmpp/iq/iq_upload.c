@@ -208,13 +208,12 @@ static void upload_grant(const struct xmpp_iq *iq, const struct upload_stanza *r
 
 static void upload_refuse_extension(const struct xmpp_iq *iq, struct span extension)
 {
-    CLEANUP(strbuf_done) struct strbuf text = {0};
-
     log_info("upload: file refused", LOG_SPAN("user", iq->requester),
              LOG_SPAN("extension", extension));
-    strbuf_printf(&text, UPLOAD_CONFIG_EXTENSION_TEXT, SPAN_ARG(extension));
-    xmpp_iq_fail_with(iq, stanza_error_node(iq->arena, STANZA_ERROR_NOT_ACCEPTABLE,
-                                            arena_text(iq->arena, strbuf_span(&text))));
+    xmpp_iq_fail_with(iq,
+                      stanza_error_node(iq->arena, STANZA_ERROR_NOT_ACCEPTABLE,
+                                        arena_printf(iq->arena, UPLOAD_CONFIG_EXTENSION_TEXT,
+                                                     SPAN_ARG(extension))));
 }
 
 static void upload_ask(const struct xmpp_iq *iq, const struct xml_node *payload)

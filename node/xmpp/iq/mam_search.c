@@ -50,7 +50,7 @@ struct mam_search {
 
 static bool mam_search_is_sender(const struct mam_search *s, const struct read_archive_row *row)
 {
-    const struct span from = im_bare(span_text(row->message->from));
+    const struct span from = address_bare_of(span_text(row->message->from));
     for (size_t i = 0; i < s->addresses.count; i++) {
         const struct read_address_period *period = &s->addresses.list[i];
         if (row->index > period->after && row->index <= period->until &&

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/xmpp/iq/room_mention.h"
 
-#include "base/util/cleanup.h"
 #include "base/util/decimal.h"
+#include "base/util/fnv.h"
 #include "node/im/core/im.h"
 #include "replication/read/read_conversation.h"
 #include "replication/read/read_room.h"
@@ -11,20 +11,13 @@
 /* FNV-1a. A collision costs or adds one mention. */
 static uint64_t mentioned_digest(struct span one, struct span other)
 {
-    uint64_t digest = UINT64_C(0xcbf29ce484222325) + one.size;
-
-    for (size_t i = 0; i < one.size + other.size; i++)
-        digest = (digest ^ (uint8_t)(i < one.size ? one.ptr[i] : other.ptr[i - one.size])) *
-                 UINT64_C(0x100000001b3);
-    return digest;
+    return fnv_64_add(fnv_64_add(FNV_64_START + one.size, one), other);
 }
 
 struct span room_mention_default_nick(struct span user, struct arena *arena)
 {
-    CLEANUP(strbuf_done) struct strbuf nick = {0};
-
-    strbuf_printf(&nick, "@%.*s", SPAN_ARG(span_first(user, span_index(user, '@'))));
-    return arena_copy(arena, strbuf_span(&nick));
+    return span_text(
+        arena_printf(arena, "@%.*s", SPAN_ARG(span_first(user, span_index(user, '@')))));
 }
 
 static void mentioned_take_occupant(struct room_mention *who, const Store__RoomOccupantRow *row)
@@ -53,7 +46,7 @@ static bool mentioned_look_up(struct room_mention *who)
     }
     if (!who->entered && read_user(who->view, who->user, &account) != 1)
         READ_EACH (read_room_occupants, it, who->view, who->room, NULL)
-            if (span_equal(im_bare(span_text(it.row->address)), who->user))
+            if (span_equal(address_bare_of(span_text(it.row->address)), who->user))
                 mentioned_take_occupant(who, it.row);
     return who->entered > 0;
 }
@@ -93,9 +86,9 @@ static bool mentioned_by_reply(struct room_mention *who, const Store__MessageRow
 
     if (m->room && !m->room->host_index && decimal_u64(text->reply_id, &index) == 0 &&
         read_message(who->view, index, &original) == 1 && original->room &&
-        span_equal(im_bare(span_text(original->to)), who->room))
-        return span_equal(im_bare(span_text(original->from)), who->user);
-    return span_equal(im_bare(text->reply_to), who->user) ||
+        span_equal(address_bare_of(span_text(original->to)), who->room))
+        return span_equal(address_bare_of(span_text(original->from)), who->user);
+    return span_equal(address_bare_of(text->reply_to), who->user) ||
            (nick.size && span_equal(nick, mentioned_occupant_nick(who)));
 }
 
@@ -129,7 +122,7 @@ struct room_mention_edit *room_mention_edit_of(struct room_mention_edits *edits,
                                                const Store__MessageRow *m, struct span id)
 {
     const uint64_t digest =
-        edits->count ? mentioned_digest(im_bare(span_text(m->from)), id) : 0;
+        edits->count ? mentioned_digest(address_bare_of(span_text(m->from)), id) : 0;
 
     for (size_t i = 0; i < edits->count; i++)
         if (edits->list[i].digest == digest)
@@ -142,7 +135,7 @@ struct room_mention_edit *room_mention_edit_add(struct room_mention_edits *edits
 {
     if (edits->count == ROOM_MENTION_EDITS_MAX || room_mention_edit_of(edits, m, id))
         return NULL;
-    edits->list[edits->count] =
-        (struct room_mention_edit){.digest = mentioned_digest(im_bare(span_text(m->from)), id)};
+    edits->list[edits->count] = (struct room_mention_edit){
+        .digest = mentioned_digest(address_bare_of(span_text(m->from)), id)};
     return &edits->list[edits->count++];
 }

@@ -26,6 +26,7 @@
 #include "node/xmpp/muc/muc_pins.h"
 #include "node/xmpp/muc/muc_search.h"
 #include "node/xmpp/muc/muc_vcard.h"
+#include "proto/rpc/rpc_message.h"
 #include "proto/xml/xml_writer.h"
 #include "proto/xmpp/core/disco.h"
 #include "proto/xmpp/core/xmpp_ns.h"
@@ -181,11 +182,9 @@ void muc_iq_change(struct xmpp_iq *iq, Store__RoomChange *change)
 static Store__RoomChange *muc_iq_step(struct arena *arena, Store__RoomStep__Kind kind,
                                       struct span nick, Store__RoomStep **ret_step)
 {
-    Store__RoomChange *change = arena_zeroed(arena, sizeof(*change));
-    Store__RoomStep *step = arena_zeroed(arena, sizeof(*step));
+    Store__RoomChange *change = RPC_MESSAGE_NEW(arena, store__room_change);
+    Store__RoomStep *step = RPC_MESSAGE_NEW(arena, store__room_step);
 
-    store__room_change__init(change);
-    store__room_step__init(step);
     step->kind = kind;
     step->nick = muc_iq_text(arena, nick);
     change->steps = arena_zeroed(arena, sizeof(void *));
@@ -326,7 +325,8 @@ static bool muc_iq_vcard(struct xmpp_iq *iq, const struct xml_node *payload, str
         read_room_nick(xmpp_iq_view(iq), address_bare(&iq->to), iq->to.resource, &occupant) !=
             1)
         return false;
-    const struct span owner = arena_copy(iq->arena, im_bare(span_text(occupant->address)));
+    const struct span owner =
+        arena_copy(iq->arena, address_bare_of(span_text(occupant->address)));
     if (im_peer_of(iq->xmpp->im, owner))
         return false; /* the occupant's own cluster or server answers */
     struct xml_node *vcard = muc_vcard_of_occupant(xmpp_iq_view(iq), address_bare(&iq->to),

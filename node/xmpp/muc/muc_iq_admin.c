@@ -7,6 +7,7 @@
 #include "node/xmpp/core/muc_render.h"
 #include "node/xmpp/core/xmpp_session_state.h"
 #include "node/xmpp/muc/muc_iq.h"
+#include "proto/rpc/rpc_message.h"
 #include "proto/xmpp/muc/muc_admin.h"
 #include "replication/apply/chat/room_privilege.h"
 #include "replication/read/read_room.h"
@@ -125,7 +126,7 @@ static struct span lists_address(const struct xmpp_iq *iq, struct span nick)
     struct span address = SPAN_NONE;
 
     if (read_room_nick(xmpp_iq_view(iq), address_bare(&iq->to), nick, &row) == 1)
-        address = arena_copy(iq->arena, im_bare(span_text(row->address)));
+        address = arena_copy(iq->arena, address_bare_of(span_text(row->address)));
     return address;
 }
 
@@ -207,8 +208,7 @@ static void lists_change(struct xmpp_iq *iq, const struct muc_admin *request,
 
     change.steps = arena_zeroed(iq->arena, request->item_count * sizeof(void *));
     for (size_t i = 0; i < request->item_count; i++) {
-        Store__RoomStep *step = arena_zeroed(iq->arena, sizeof(*step));
-        store__room_step__init(step);
+        Store__RoomStep *step = RPC_MESSAGE_NEW(iq->arena, store__room_step);
         if (!lists_fill_step(iq, &request->items[i], step)) {
             xmpp_iq_fail(iq, STANZA_ERROR_ITEM_NOT_FOUND);
             return;

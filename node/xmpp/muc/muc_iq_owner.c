@@ -4,6 +4,7 @@
 #include "base/util/arena.h"
 #include "node/xmpp/core/xmpp_session_state.h"
 #include "node/xmpp/muc/muc_iq.h"
+#include "proto/rpc/rpc_message.h"
 #include "proto/xmpp/muc/muc_owner.h"
 #include "replication/read/read_room.h"
 
@@ -134,9 +135,8 @@ static bool options_has(const struct muc_config_users *list, struct span address
 static void options_affiliate(const struct options_users *users, struct span address,
                               Store__RoomAffiliation affiliation)
 {
-    Store__RoomStep *step = arena_zeroed(users->arena, sizeof(*step));
+    Store__RoomStep *step = RPC_MESSAGE_NEW(users->arena, store__room_step);
 
-    store__room_step__init(step);
     step->kind = STORE__ROOM_STEP__KIND__AFFILIATE;
     step->address = muc_iq_text(users->arena, address);
     step->affiliation = affiliation;

@@ -41,7 +41,7 @@ static void displayed_find(const struct statedb_view *view, struct span user, st
 
     if (last.index && read_message(view, last.index, &m) == 1) {
         last.message = m;
-        last.is_sent = span_equal(im_bare(span_text(m->from)), user);
+        last.is_sent = span_equal(address_bare_of(span_text(m->from)), user);
         (void)displayed_try_row(&last, search);
     }
     store__message_row__free_unpacked(m, NULL);

@@ -8,6 +8,7 @@
 #include "node/xmpp/core/xmpp_session_state.h"
 #include "node/xmpp/pep/pep_batch.h"
 #include "proto/auth/address.h"
+#include "proto/rpc/rpc_message.h"
 #include "proto/xmpp/ext/bookmarks.h"
 #include "replication/apply/user/apply_item.h"
 #include "replication/read/read_item.h"
@@ -69,8 +70,7 @@ static void bookmarks_set_options(const struct xmpp_iq *iq, Store__ItemStep *ste
 
     if (read_item_node(xmpp_iq_view(iq), iq->requester, SPAN(BOOKMARKS_NODE), &node) == 1)
         return;
-    step->options = arena_zeroed(iq->arena, sizeof(*step->options));
-    store__item_options__init(step->options);
+    step->options = RPC_MESSAGE_NEW(iq->arena, store__item_options);
     step->options->fields = APPLY_ITEM_ACCESS | APPLY_ITEM_ITEMS_MAX | APPLY_ITEM_LAST;
     step->options->access = STORE__ITEM_ACCESS__ACCESS_WHITELIST;
     step->options->items_max = UINT32_MAX;

@@ -18,6 +18,7 @@
 #include "node/xmpp/pep/pubsub_change.h"
 #include "node/xmpp/pep/pubsub_page.h"
 #include "node/xmpp/pep/user_vcard.h"
+#include "proto/rpc/rpc_message.h"
 #include "proto/xmpp/core/dataform.h"
 #include "proto/xmpp/core/disco.h"
 #include "proto/xmpp/ext/avatar.h"
@@ -44,9 +45,8 @@ static_assert((int)PUBSUB_STANZA_WHITELIST == (int)STORE__ITEM_ACCESS__ACCESS_WH
 Store__ItemOptions *iq_pubsub_options_row(struct arena *arena,
                                           const struct pubsub_stanza_options *o)
 {
-    Store__ItemOptions *row = arena_zeroed(arena, sizeof(*row));
+    Store__ItemOptions *row = RPC_MESSAGE_NEW(arena, store__item_options);
 
-    store__item_options__init(row);
     row->fields =
         o->fields << PUBSUB_FIELDS_SHIFT | (o->omits_payloads ? APPLY_ITEM_OMITS_PAYLOADS : 0U);
     row->access = (Store__ItemAccess)o->access;
@@ -236,8 +236,9 @@ static void pubsub_subscribed_remote(int rc, const Store__Result *result, void *
     if (xmpp_iq_is_done(rc, result))
         xmpp_iq_answer_remote(
             remote->worker, rest,
-            pubsub_stanza_subscription(
-                &arena, texts[0], im_bare(xmpp_iq_ticket_read(rest).from), texts[1].size == 0));
+            pubsub_stanza_subscription(&arena, texts[0],
+                                       address_bare_of(xmpp_iq_ticket_read(rest).from),
+                                       texts[1].size == 0));
     else if (rc == 0 && result->outcome == STORE__RESULT__OUTCOME__NOT_FOUND)
         xmpp_iq_settle_remote(remote->worker, rest,
                               stanza_error_node(&arena, STANZA_ERROR_ITEM_NOT_FOUND, NULL));

@@ -12,6 +12,7 @@
 #include "node/im/core/packet.h"
 #include "node/xmpp/core/xmpp_iq.h"
 #include "node/xmpp/core/xmpp_session_state.h"
+#include "proto/rpc/rpc_message.h"
 #include "proto/xml/xml_reader.h"
 #include "proto/xmpp/core/xmpp_ns.h"
 #include "proto/xmpp/ext/pubsub_stanza.h"
@@ -48,8 +49,7 @@ Store__ItemStep *pep_batch_add(struct pep_batch *s, Store__ItemStep__Kind kind,
         if (s->count)
             memcpy((void *)s->steps, (void *)former, s->count * sizeof(void *));
     }
-    Store__ItemStep *step = arena_zeroed(s->arena, sizeof(*step));
-    store__item_step__init(step);
+    Store__ItemStep *step = RPC_MESSAGE_NEW(s->arena, store__item_step);
     step->kind = kind;
     step->node = pep_batch_text(s, node);
     step->item = pep_batch_text(s, item);
@@ -100,9 +100,8 @@ void pep_batch_hide(struct pep_batch *s, struct span node, struct span item,
                     struct span payload)
 {
     Store__ItemStep *step = pep_batch_add(s, STORE__ITEM_STEP__KIND__PUBLISH, node, item);
-    Store__ItemOptions *options = arena_zeroed(s->arena, sizeof(*options));
+    Store__ItemOptions *options = RPC_MESSAGE_NEW(s->arena, store__item_options);
 
-    store__item_options__init(options);
     options->fields = APPLY_ITEM_ACCESS | APPLY_ITEM_ITEMS_MAX;
     options->access = STORE__ITEM_ACCESS__ACCESS_WHITELIST;
     options->items_max = UINT32_MAX;
@@ -114,10 +113,9 @@ void pep_batch_hide(struct pep_batch *s, struct span node, struct span item,
 void pep_batch_introduce(struct pep_batch *s, const struct xml_node *vcard)
 {
     struct vcard v;
-    Store__Person *person = arena_zeroed(s->arena, sizeof(*person));
+    Store__Person *person = RPC_MESSAGE_NEW(s->arena, store__person);
 
     vcard_read(vcard, s->arena, &v);
-    store__person__init(person);
     person->name = pep_batch_text(s, v.name);
     person->given = pep_batch_text(s, v.given);
     person->family = pep_batch_text(s, v.family);

@@ -6,6 +6,7 @@
 #include "node/im/presence/pep_notify.h"
 #include "node/xmpp/pep/pep_batch.h"
 #include "node/xmpp/pep/user_avatar.h"
+#include "proto/auth/address.h"
 #include "proto/xmpp/core/xmpp_ns.h"
 #include "proto/xmpp/ext/vcard.h"
 #include "proto/xmpp/ext/vcard4.h"
@@ -57,7 +58,7 @@ static struct xml_node *vcard_for(const struct statedb_view *view, struct span o
                                   struct span reader, bool is_anonymous, struct arena *arena,
                                   struct span *ret_photo)
 {
-    const bool is_own = span_equal(owner, span_first(reader, span_index(reader, '/')));
+    const bool is_own = span_equal(owner, address_bare_of(reader));
     const bool is_trusted = is_own || pep_notify_is_trusted(view, owner, reader);
     const bool sees_directory =
         (is_own || !is_anonymous) && directory_profile_may_see(view, owner, reader);

@@ -8,6 +8,7 @@
 #include "node/xmpp/core/xmpp_iq.h"
 #include "node/xmpp/pep/pep_batch.h"
 #include "node/xmpp/pep/pubsub_change.h"
+#include "proto/rpc/rpc_message.h"
 #include "proto/xml/xml_writer.h"
 #include "proto/xmpp/core/delay.h"
 #include "proto/xmpp/core/xmpp_ns.h"
@@ -26,23 +27,21 @@ static_assert((int)PUBSUB_ADMIN_OWNER == (int)PUBSUB_PRIVILEGE(OWNER) &&
 
 static struct pep_batch pubsub_members_batch(struct arena *arena, const struct pubsub_admin *r)
 {
-    Store__PubsubChange *change = arena_zeroed(arena, sizeof(*change));
+    Store__PubsubChange *change = RPC_MESSAGE_NEW(arena, store__pubsub_change);
 
-    store__pubsub_change__init(change);
     change->node = arena_text(arena, r->node);
     change->is_managed = r->is_of_owner;
     change->affiliations = arena_zeroed(arena, r->entry_count * sizeof(void *));
     change->subscriptions = arena_zeroed(arena, r->entry_count * sizeof(void *));
     for (size_t i = 0; i < r->entry_count && r->is_affiliations; i++) {
-        Store__PubsubMember *member = arena_zeroed(arena, sizeof(*member));
-        store__pubsub_member__init(member);
+        Store__PubsubMember *member = RPC_MESSAGE_NEW(arena, store__pubsub_member);
         member->address = arena_text(arena, r->entries[i].address);
         member->affiliation = (Store__PubsubAffiliation)r->entries[i].affiliation;
         change->affiliations[change->n_affiliations++] = member;
     }
     for (size_t i = 0; i < r->entry_count && !r->is_affiliations; i++) {
-        Store__PubsubSubscription *subscription = arena_zeroed(arena, sizeof(*subscription));
-        store__pubsub_subscription__init(subscription);
+        Store__PubsubSubscription *subscription =
+            RPC_MESSAGE_NEW(arena, store__pubsub_subscription);
         subscription->address = arena_text(arena, r->entries[i].address);
         subscription->is_cancelled = !r->entries[i].is_subscribed;
         change->subscriptions[change->n_subscriptions++] = subscription;
@@ -164,7 +163,7 @@ static void pubsub_members_add(const struct pubsub_members_listing *l, struct sp
             .address = span_text(r->is_affiliations ? node->members[i]->address
                                                     : node->options->subscribers[i]),
             .is_subscribed = !r->is_affiliations};
-        if (!r->is_of_owner && !span_equal(im_bare(entry.address), l->iq->requester))
+        if (!r->is_of_owner && !span_equal(address_bare_of(entry.address), l->iq->requester))
             continue;
         if (r->is_affiliations) {
             entry.affiliation = (enum pubsub_admin_affiliation)node->members[i]->affiliation;

@@ -10,11 +10,9 @@
 
 const char *oidc_provider_discovery_url(const char *issuer, struct arena *arena)
 {
-    CLEANUP(strbuf_done) struct strbuf url = {0};
     const size_t size = strlen(issuer);
-    strbuf_printf(&url, "%s%s.well-known/openid-configuration", issuer,
-                  size && issuer[size - 1] == '/' ? "" : "/");
-    return arena_text(arena, strbuf_span(&url));
+    return arena_printf(arena, "%s%s.well-known/openid-configuration", issuer,
+                        size && issuer[size - 1] == '/' ? "" : "/");
 }
 
 static bool oidc_supports(const json_t *document, const char *method)

@@ -11,6 +11,7 @@
 #include "base/util/strbuf.h"
 #include "base/util/utf8_char.h"
 #include "proto/http/data_image.h"
+#include "proto/rpc/rpc_message.h"
 
 enum { RULES_NAME_MAX = 128, RULES_HOST_MAX = 253, RULES_LABEL_MAX = 63 };
 
@@ -28,7 +29,7 @@ static void rules_set_default(const struct object_field *field, void *object,
 
 void *object_rules_new(const struct object_kind *kind, struct arena *arena)
 {
-    void *object = object_value_new(kind->type, arena);
+    void *object = rpc_message_new(arena, kind->type);
 
     for (size_t i = 0; i < kind->field_count; i++)
         rules_set_default(&kind->fields[i], object, arena);

@@ -23,13 +23,6 @@ bool object_value_fail(struct object_error *error, enum rpc_status status, const
     return false;
 }
 
-void *object_value_new(const ProtobufCMessageDescriptor *type, struct arena *arena)
-{
-    void *object = arena_zeroed(arena, type->sizeof_message);
-    protobuf_c_message_init(type, object);
-    return object;
-}
-
 void *object_value_clone(const void *object, struct arena *arena)
 {
     const size_t size = ((const ProtobufCMessage *)object)->descriptor->sizeof_message;

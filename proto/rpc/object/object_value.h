@@ -23,8 +23,7 @@ struct object_error {
 bool object_value_fail(struct object_error *error, enum rpc_status status, const char *hint,
                        const char *format, ...) __attribute__((format(printf, 4, 5)));
 
-/* An empty message, and a copy that shares its texts with the original. */
-void *object_value_new(const ProtobufCMessageDescriptor *type, struct arena *arena);
+/* A copy that shares its texts with the original. */
 void *object_value_clone(const void *object, struct arena *arena);
 
 /* NULL when the message has no such field. */

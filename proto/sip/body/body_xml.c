@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "proto/sip/body/body_xml.h"
 
-#include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/strbuf.h"
 
@@ -9,8 +8,6 @@ int body_xml_root(struct xml_document_parser *parser, struct span body, const ch
                   const char *ns, struct arena *arena, struct xml_node **ret_root,
                   const char **ret_error)
 {
-    CLEANUP(strbuf_done) struct strbuf error = {0};
-
     if (body.size > BODY_XML_SIZE_MAX) {
         *ret_error = "the body is larger than 64 KiB";
         return ERR_TOO_BIG;
@@ -19,8 +16,7 @@ int body_xml_root(struct xml_document_parser *parser, struct span body, const ch
         xml_document_parse_with(parser, body, BODY_XML_DEPTH_MAX, arena, ret_root, ret_error);
     if (rc < 0 || xml_node_is(*ret_root, name, ns))
         return rc;
-    strbuf_printf(&error, "the root element is not %s of %s", name, ns);
-    *ret_error = arena_text(arena, strbuf_span(&error));
+    *ret_error = arena_printf(arena, "the root element is not %s of %s", name, ns);
     return ERR_PROTOCOL;
 }
 

@@ -4,10 +4,9 @@
 #include <strings.h>
 
 #include "base/util/err.h"
+#include "base/util/fnv.h"
 #include "base/util/hex.h"
 #include "proto/xml/xml_builder.h"
-
-static constexpr uint64_t DIALOG_INFO_HASH_START = 0xcbf29ce484222325;
 
 /* By enum presence_dialog_state and enum presence_dialog_direction. */
 static const char *const dialog_info_states[] = {"terminated", "trying",    "proceeding",
@@ -103,9 +102,7 @@ int dialog_info_parse(struct xml_document_parser *parser, struct span body, stru
 /* FNV-1a, with a separator after the bytes. */
 static uint64_t dialog_info_hash(uint64_t hash, struct span bytes)
 {
-    for (size_t i = 0; i <= bytes.size; i++)
-        hash = (hash ^ (i < bytes.size ? (uint8_t)bytes.ptr[i] : 0U)) * 0x100000001b3U;
-    return hash;
+    return fnv_64_add(fnv_64_add(hash, bytes), SPAN("\0"));
 }
 
 static bool dialog_info_is_shown(const struct dialog_info_view *view,
@@ -143,7 +140,7 @@ static void dialog_info_render_party(struct xml_builder *b, const char *name,
 static void dialog_info_render_dialog(struct xml_builder *b, const struct presence_dialog *d,
                                       bool has_details)
 {
-    const uint64_t hash = dialog_info_hash(DIALOG_INFO_HASH_START, d->id);
+    const uint64_t hash = dialog_info_hash(FNV_64_START, d->id);
     char digits[2 * sizeof(hash) + 1];
 
     xml_builder_open(b, "dialog");
@@ -194,7 +191,7 @@ void dialog_info_render(struct strbuf *out, struct span entity, uint32_t version
 
 uint64_t dialog_info_tag(const struct dialog_info_view *view)
 {
-    uint64_t hash = DIALOG_INFO_HASH_START;
+    uint64_t hash = FNV_64_START;
 
     for (size_t i = 0; i < view->count; i++) {
         const struct presence_dialog *d = &view->dialogs[i];

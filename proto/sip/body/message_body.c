@@ -51,7 +51,6 @@ static unsigned message_body_read_text(const struct cpim *part, struct arena *ar
 static const char *message_body_read_imdn(struct span xml, struct arena *arena,
                                           struct message_body *m)
 {
-    CLEANUP(strbuf_done) struct strbuf notice = {0};
     struct imdn imdn = {0};
     const char *error = imdn_parse(xml, arena, &imdn);
     const struct span id = imdn_id_decode(imdn.message_id, arena);
@@ -59,8 +58,7 @@ static const char *message_body_read_imdn(struct span xml, struct arena *arena,
     m->content.received_id = imdn.status == IMDN_DELIVERED ? id : SPAN_NONE;
     m->content.displayed_id = imdn.status == IMDN_DISPLAYED ? id : SPAN_NONE;
     if (imdn.status == IMDN_FAILED && id.size > 0) {
-        strbuf_printf(&notice, MESSAGE_BODY_NOTICE "%.*s", SPAN_ARG(id));
-        m->id = arena_copy(arena, strbuf_span(&notice));
+        m->id = span_text(arena_printf(arena, MESSAGE_BODY_NOTICE "%.*s", SPAN_ARG(id)));
         m->content.text = SPAN("Your message was not delivered.");
     }
     return error;

@@ -35,12 +35,13 @@ bool caps_find(const struct xml_node *presence, struct caps *ret_caps)
 struct xml_node *caps_request(struct arena *arena, const struct caps *caps, struct span from,
                               struct span to)
 {
-    CLEANUP(strbuf_done) struct strbuf id = {0}, node = {0};
+    CLEANUP(strbuf_done) struct strbuf node = {0};
 
-    strbuf_printf(&id, CAPS_ID_PREFIX "%.*s/%.*s", SPAN_ARG(caps->hash), SPAN_ARG(caps->ver));
     strbuf_printf(&node, "%.*s#%.*s", SPAN_ARG(caps->node), SPAN_ARG(caps->ver));
     struct xml_node *iq =
-        stanza_new(arena, STANZA_IQ, STANZA_GET, from, to, arena_copy(arena, strbuf_span(&id)));
+        stanza_new(arena, STANZA_IQ, STANZA_GET, from, to,
+                   span_text(arena_printf(arena, CAPS_ID_PREFIX "%.*s/%.*s",
+                                          SPAN_ARG(caps->hash), SPAN_ARG(caps->ver))));
     struct xml_node *query = xml_node_add_new(arena, iq, "query", XMPP_NS_DISCO_INFO);
     xml_node_set_copy(arena, query, "node", strbuf_span(&node));
     return iq;
@@ -124,11 +125,11 @@ static bool caps_write_identities(const struct xml_node *query, struct arena *ar
     const struct xml_node *n = xml_node_child(query, "identity", XMPP_NS_DISCO_INFO);
 
     for (; n && !parts.is_bad; n = xml_node_next(n, "identity", XMPP_NS_DISCO_INFO)) {
-        CLEANUP(strbuf_done) struct strbuf row = {0};
-        strbuf_printf(&row, "%.*s/%.*s/%.*s/%.*s", SPAN_ARG(xml_node_attr(n, "category")),
-                      SPAN_ARG(xml_node_attr(n, "type")), SPAN_ARG(xml_node_lang(n)),
-                      SPAN_ARG(xml_node_attr(n, "name")));
-        caps_add(&parts, arena_copy(arena, strbuf_span(&row)));
+        caps_add(&parts, span_text(arena_printf(arena, "%.*s/%.*s/%.*s/%.*s",
+                                                SPAN_ARG(xml_node_attr(n, "category")),
+                                                SPAN_ARG(xml_node_attr(n, "type")),
+                                                SPAN_ARG(xml_node_lang(n)),
+                                                SPAN_ARG(xml_node_attr(n, "name")))));
     }
     caps_sort(&parts);
     caps_write(&parts, out);

@@ -336,7 +336,8 @@ static void archive_trim_user(struct apply *a, const Store__ArchiveTrim *c, size
 /* Trims one message from the archives of both sides. */
 static void archive_trim_message(struct apply *a, const Store__MessageRow *m, uint64_t index)
 {
-    struct span sides[2] = {apply_bare(span_text(m->from)), apply_bare(span_text(m->to))};
+    struct span sides[2] = {address_bare_of(span_text(m->from)),
+                            address_bare_of(span_text(m->to))};
 
     if (m->room && !apply_groupchat_private_users(a, m, sides)) {
         const struct read_expiry_rule rule =

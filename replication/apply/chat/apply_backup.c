@@ -43,11 +43,11 @@ static void backup_put_conversation(struct apply *a, const Store__RestoredMessag
 
 static bool backup_is_party(const Store__MessageRow *m, struct span owner)
 {
-    const bool is_sender = span_equal(owner, apply_bare(span_text(m->from)));
+    const bool is_sender = span_equal(owner, address_bare_of(span_text(m->from)));
 
     if (m->room && m->room->only_user[0])
         return is_sender || span_is(owner, m->room->only_user);
-    return (is_sender && !m->room) || span_equal(owner, apply_bare(span_text(m->to)));
+    return (is_sender && !m->room) || span_equal(owner, address_bare_of(span_text(m->to)));
 }
 
 static bool backup_put_side(struct apply *a, const Store__RestoredMessage *m,

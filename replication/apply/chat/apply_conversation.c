@@ -26,7 +26,8 @@ static void conversation_put_hint(struct apply *a, struct span user, struct span
 
 void apply_conversation_sent(struct apply *a, const Store__MessagePut *c)
 {
-    const struct span from = apply_bare(span_text(c->from)), to = apply_bare(span_text(c->to));
+    const struct span from = address_bare_of(span_text(c->from)),
+                      to = address_bare_of(span_text(c->to));
 
     if ((c->kind & READ_COMPLIANCE_NO_CONTENT) || !apply_has_level(a, LEVEL_CONVERSATIONS))
         return;

@@ -225,7 +225,7 @@ void apply_dedupe_remember(struct apply *a, const Store__MessagePut *c)
 
 void apply_dedupe_remember_resent(struct apply *a, const Store__MessagePut *c)
 {
-    const struct span user = apply_bare(span_text(c->from));
+    const struct span user = address_bare_of(span_text(c->from));
     Store__DedupeRow row = STORE__DEDUPE_ROW__INIT;
 
     if (!dedupe_is_id(c->origin_id))

@@ -2,6 +2,7 @@
 #include "replication/apply/chat/apply_file.h"
 
 #include "base/util/cleanup.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/apply/apply.h"
 #include "replication/apply/apply_time.h"
 #include "replication/apply/user/apply_address.h"
@@ -47,8 +48,7 @@ void apply_file_note_erasure(struct apply *a)
 
 static void file_mark(struct apply *a, Store__UploadRow *row, Store__UploadRemoval__Cause cause)
 {
-    row->removal = arena_zeroed(a->arena, sizeof(*row->removal));
-    store__upload_removal__init(row->removal);
+    row->removal = RPC_MESSAGE_NEW(a->arena, store__upload_removal);
     row->removal->cause = cause;
     row->removal->removed_us = a->stamp_us;
     row->removal->since_us = file_grace(a).now_us;
@@ -192,8 +192,8 @@ static void file_bind(struct apply *a, const Store__MessagePut *c,
     for (size_t i = 0; i < links.count && !c->past_of[0]; i++) {
         Store__UploadRow *row = file_row(a, links.ids[i]);
         /* A row without a size is from below level 5, which did not note the first message. */
-        if (!file_is_of(a, row, apply_bare(span_text(c->from))) || !row->size || row->message ||
-            row->peer_room[0])
+        if (!file_is_of(a, row, address_bare_of(span_text(c->from))) || !row->size ||
+            row->message || row->peer_room[0])
             continue;
         row->message = place->message;
         row->is_archived = place->is_archived;
@@ -252,8 +252,8 @@ void apply_file_retracted_at_peer(struct apply *a, const Peering__RetractedFiles
 /* A user who moves to a peer takes the archive along, and the files stay here. */
 static bool file_has_moved(struct apply *a, const Store__MessageRow *m, uint64_t index)
 {
-    const struct span from = apply_address_now(a, apply_bare(span_text(m->from)), index);
-    const struct span to = apply_address_now(a, apply_bare(span_text(m->to)), index);
+    const struct span from = apply_address_now(a, address_bare_of(span_text(m->from)), index);
+    const struct span to = apply_address_now(a, address_bare_of(span_text(m->to)), index);
 
     return !m->room && (apply_peer_of(a, from) || read_peer_move(a->view, from, a->arena) ||
                         read_peer_move(a->view, to, a->arena));

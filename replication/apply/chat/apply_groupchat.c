@@ -127,7 +127,7 @@ static enum refusal groupchat_send_private(struct apply *a, const struct groupch
         return REFUSAL_QUEUE_FULL;
     groupchat.nick = g->sender->nick;
     groupchat.holder = g->sender->holder;
-    groupchat.only_user = apply_text(a, apply_bare(span_text(others.rows[0]->address)));
+    groupchat.only_user = apply_text(a, address_bare_of(span_text(others.rows[0]->address)));
     if (!peer && apply_has_level(a, LEVEL_LARGE_ROOMS) &&
         apply_message_is_inbox_full(a, span_text(groupchat.only_user), g->command->inbox_max))
         return REFUSAL_OVER_QUOTA;
@@ -150,14 +150,14 @@ static bool groupchat_is_archived(struct apply *a, const Store__MessagePut *c, s
 {
     return c->class_ == STORE__MESSAGE_CLASS__KEEP && apply_is_local(a, user) &&
            apply_has_user(a, user) &&
-           apply_prefs_archives(a, user, apply_bare(span_text(c->to)), c->is_unarchived);
+           apply_prefs_archives(a, user, address_bare_of(span_text(c->to)), c->is_unarchived);
 }
 
 void apply_groupchat_keep_private(struct apply *a, const Store__MessagePut *c,
                                   struct span recipient)
 {
-    const struct span room = apply_bare(span_text(c->to));
-    const struct span sender = apply_bare(span_text(c->from));
+    const struct span room = address_bare_of(span_text(c->to));
+    const struct span sender = address_bare_of(span_text(c->from));
     Store__InboxRow inbox = STORE__INBOX_ROW__INIT;
 
     if (!apply_has_level(a, LEVEL_LARGE_ROOMS) || !groupchat_may_store(c))
@@ -177,11 +177,11 @@ void apply_groupchat_keep_private(struct apply *a, const Store__MessagePut *c,
 
 void apply_groupchat_keep_sent(struct apply *a, const Store__MessagePut *c)
 {
-    const struct span sender = apply_bare(span_text(c->from)), to = span_text(c->to);
+    const struct span sender = address_bare_of(span_text(c->from)), to = span_text(c->to);
     Store__RoomMessage about = STORE__ROOM_MESSAGE__INIT;
     Store__MessageRow row = STORE__MESSAGE_ROW__INIT;
 
-    if (!span_is(apply_bare(to), c->room) || span_is(to, c->room) ||
+    if (!span_is(address_bare_of(to), c->room) || span_is(to, c->room) ||
         !apply_has_level(a, LEVEL_LARGE_ROOMS) || !groupchat_may_store(c) ||
         !groupchat_is_archived(a, c, sender))
         return;
@@ -199,7 +199,7 @@ void apply_groupchat_keep_sent(struct apply *a, const Store__MessagePut *c)
     row.is_past = true;
     keyspace_number(&a->key, a->group, a->index);
     apply_put_new(a, KEYSPACE_MESSAGES, &row.base);
-    apply_archive_add(a, sender, apply_bare(to), true, false);
+    apply_archive_add(a, sender, address_bare_of(to), true, false);
 }
 
 bool apply_groupchat_private_users(struct apply *a, const Store__MessageRow *m,
@@ -207,7 +207,7 @@ bool apply_groupchat_private_users(struct apply *a, const Store__MessageRow *m,
 {
     if (!read_room_is_private(m) || !apply_has_level(a, LEVEL_LARGE_ROOMS))
         return false;
-    ret_users[0] = apply_bare(span_text(m->from));
+    ret_users[0] = address_bare_of(span_text(m->from));
     ret_users[1] = span_text(m->room->only_user);
     return true;
 }
@@ -222,7 +222,7 @@ void apply_groupchat_release(struct apply *a, uint64_t index)
         apply_message_erase(a, index);
         return;
     }
-    keyspace_user_number(&a->key, a->group, apply_bare(span_text(m->to)), index);
+    keyspace_user_number(&a->key, a->group, address_bare_of(span_text(m->to)), index);
     apply_delete(a, KEYSPACE_FEED_OF);
     (void)apply_message_release(a, index);
 }
@@ -256,7 +256,7 @@ static enum refusal groupchat_invite(struct apply *a, struct groupchat *g, struc
 
 static enum refusal groupchat_pass_on(struct apply *a, struct groupchat *g)
 {
-    const struct span to = apply_bare(span_text(g->command->to));
+    const struct span to = address_bare_of(span_text(g->command->to));
     Store__MessagePut put = *g->command;
 
     if (!apply_is_local(a, to) && !apply_peer_of(a, to) && !apply_component_is(a, to))
@@ -280,8 +280,8 @@ static enum refusal groupchat_pass_on(struct apply *a, struct groupchat *g)
  * invitation. It gets no error, which would reveal whether the recipient is in the room. */
 static enum refusal groupchat_answer(struct apply *a, struct groupchat *g)
 {
-    if (apply_occupant_of_user(a, g->room.name, apply_bare(span_text(g->command->to))).count >
-        0)
+    if (apply_occupant_of_user(a, g->room.name, address_bare_of(span_text(g->command->to)))
+            .count > 0)
         (void)groupchat_pass_on(a, g);
     return REFUSAL_NONE;
 }
@@ -300,7 +300,7 @@ static enum refusal groupchat_put(struct apply *a, const Store__MessagePut *c)
     g.sender = apply_room_row_occupant(a, g.room.name, a->session->session_id);
     if (g.sender)
         g.right = room_privilege_of(g.sender);
-    if (!span_equal(apply_bare(to), g.room.name))
+    if (!span_equal(address_bare_of(to), g.room.name))
         return g.sender ? groupchat_pass_on(a, &g) : groupchat_answer(a, &g);
     if (!g.sender)
         return read_wall_room_excludes(a->view, g.room.name, span_text(c->from))
@@ -318,7 +318,7 @@ static void groupchat_put_past(struct apply *a, const Store__MessagePut *c)
     struct groupchat g = {.command = c, .sender = &sender};
     Store__MessagePut put = *c;
 
-    if (!span_is(name, c->past_of) || !span_equal(apply_bare(to), name)) {
+    if (!span_is(name, c->past_of) || !span_equal(address_bare_of(to), name)) {
         apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED);
         return;
     }

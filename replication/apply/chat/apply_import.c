@@ -85,16 +85,17 @@ static bool imported_is_moving(struct apply *a, struct span user)
 /* An import that creates the account undoes its erasure, so that a merge can finish it. */
 static void imported_restore(struct apply *a, const Store__MessagePut *c)
 {
-    read_history_deleted_key(&a->key, a->group, KEYSPACE_DELETION_ERASED,
-                             apply_bare(span_text(c->imported->for_sender ? c->from : c->to)));
+    read_history_deleted_key(
+        &a->key, a->group, KEYSPACE_DELETION_ERASED,
+        address_bare_of(span_text(c->imported->for_sender ? c->from : c->to)));
     if (apply_has(a, KEYSPACE_MENTIONS))
         apply_delete(a, KEYSPACE_MENTIONS);
 }
 
 void apply_import_put(struct apply *a, const Store__MessagePut *c)
 {
-    const struct span sender = apply_bare(span_text(c->from));
-    const struct span recipient = apply_bare(span_text(c->to));
+    const struct span sender = address_bare_of(span_text(c->from));
+    const struct span recipient = address_bare_of(span_text(c->to));
     const Store__Imported *to = c->imported;
     struct apply_room_row room;
 

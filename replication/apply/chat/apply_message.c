@@ -28,12 +28,12 @@ enum { MESSAGE_EARLY_MAX = 32 }; /* early copies per message; more than a user h
 
 static struct span message_sender(const Store__MessageRow *m)
 {
-    return apply_bare(span_text(m->from));
+    return address_bare_of(span_text(m->from));
 }
 
 static struct span message_recipient(const Store__MessageRow *m)
 {
-    return apply_bare(span_text(m->to));
+    return address_bare_of(span_text(m->to));
 }
 
 /* The name of a recipient's inbox. Below command level 4, a component's domain has one. */
@@ -259,7 +259,7 @@ bool apply_message_is_inbox_full(struct apply *a, struct span user, uint32_t max
 enum refusal apply_message_refusal(struct apply *a, const Store__MessagePut *c)
 {
     const struct span from = span_text(c->from), to = span_text(c->to);
-    const struct span sender = apply_bare(from), recipient = apply_bare(to);
+    const struct span sender = address_bare_of(from), recipient = address_bare_of(to);
 
     if (apply_wall_message_refusal(a, c))
         return REFUSAL_WALLED;
@@ -308,7 +308,7 @@ enum refusal apply_message_route(struct apply *a, const Store__MessagePut **c)
 
 void apply_message_bounce(struct apply *a, const Store__MessagePut *c, enum refusal refusal)
 {
-    const struct span sender = apply_bare(span_text(c->from));
+    const struct span sender = address_bare_of(span_text(c->from));
 
     apply_refuse(a, refusal);
     if (a->peer)
@@ -329,7 +329,7 @@ void apply_message_bounce(struct apply *a, const Store__MessagePut *c, enum refu
     Store__FeedRow feed = STORE__FEED_ROW__INIT;
     feed.kind = STORE__FEED_ROW__KIND__BOUNCE;
     feed.user = apply_text(a, sender);
-    feed.contact = apply_text(a, apply_bare(span_text(c->to)));
+    feed.contact = apply_text(a, address_bare_of(span_text(c->to)));
     feed.reason = row.reason;
     feed.session_id = row.session_id;
     apply_feed(a, &feed);
@@ -340,8 +340,8 @@ void apply_message_bounce(struct apply *a, const Store__MessagePut *c, enum refu
  * stays queued until the component has it. */
 static void message_store(struct apply *a, const Store__MessagePut *c, bool is_from_here)
 {
-    const struct span sender = apply_bare(span_text(c->from));
-    const struct span recipient = apply_bare(span_text(c->to));
+    const struct span sender = address_bare_of(span_text(c->from));
+    const struct span recipient = address_bare_of(span_text(c->to));
     const bool is_to_self = span_equal(sender, recipient);
     const uint64_t peer = apply_peer_of(a, recipient);
     const bool is_to_here = !peer && apply_serves(a, recipient);
@@ -388,14 +388,15 @@ void apply_message_store(struct apply *a, const Store__MessagePut *c)
 
 void apply_message_store_received(struct apply *a, const Store__MessagePut *c)
 {
-    message_store(a, c,
-                  span_equal(apply_bare(span_text(c->from)), apply_bare(span_text(c->to))));
+    message_store(
+        a, c,
+        span_equal(address_bare_of(span_text(c->from)), address_bare_of(span_text(c->to))));
 }
 
 void apply_message_return(struct apply *a, const Store__MessagePut *c, const char *reason)
 {
     char *from = apply_address_forward(a, c->from);
-    const struct span sender = apply_bare(span_text(from));
+    const struct span sender = address_bare_of(span_text(from));
     const Store__InboxRow inbox = STORE__INBOX_ROW__INIT;
     Store__MessageRow row = STORE__MESSAGE_ROW__INIT;
 
@@ -421,8 +422,8 @@ void apply_message_return(struct apply *a, const Store__MessagePut *c, const cha
 void apply_message_put_past(struct apply *a, const Store__MessagePut *c, bool has_sender,
                             bool has_recipient)
 {
-    const struct span sender = apply_bare(span_text(c->from));
-    const struct span recipient = apply_bare(span_text(c->to));
+    const struct span sender = address_bare_of(span_text(c->from));
+    const struct span recipient = address_bare_of(span_text(c->to));
 
     message_row_put(a, c, false, &(struct message_early){.count = 0}, NULL);
     if (has_sender && has_recipient)
@@ -433,8 +434,8 @@ void apply_message_put_past(struct apply *a, const Store__MessagePut *c, bool ha
 static void message_put_past(struct apply *a, const Store__MessagePut *c)
 {
     const struct span owner = span_text(c->past_of);
-    const struct span sender = apply_bare(span_text(c->from));
-    const struct span recipient = apply_bare(span_text(c->to));
+    const struct span sender = address_bare_of(span_text(c->from));
+    const struct span recipient = address_bare_of(span_text(c->to));
     const bool is_both = span_is(owner, APPLY_MESSAGE_PAST_OF_BOTH) &&
                          !span_equal(sender, recipient) && apply_has_level(a, LEVEL_MIGRATION);
     const bool has_sender = is_both || span_equal(owner, sender);
@@ -495,7 +496,7 @@ static bool message_is_good(const Store__MessagePut *c)
 
 bool apply_message_is_new(struct apply *a, const Store__MessagePut *c)
 {
-    if (!apply_is_requester(a, apply_bare(span_text(c->from))))
+    if (!apply_is_requester(a, address_bare_of(span_text(c->from))))
         return false;
     if (!message_is_good(c)) {
         apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED);
@@ -527,7 +528,7 @@ void apply_message_put(struct apply *a, const Store__MessagePut *c)
 
 void apply_message_put_addressed(struct apply *a, const Store__MessagePut *c)
 {
-    const struct span user = apply_bare(span_text(c->to));
+    const struct span user = address_bare_of(span_text(c->to));
     Store__InboxRow row = STORE__INBOX_ROW__INIT;
 
     if (!apply_message_is_new(a, c))

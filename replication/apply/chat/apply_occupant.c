@@ -34,7 +34,7 @@ void apply_occupant_notify(struct apply *a, const struct apply_room_row *room,
     feed.user = apply_text(a, room->name);
     feed.room = &copy;
     if (event->occupant) {
-        feed.contact = apply_text(a, apply_bare(span_text(event->occupant->address)));
+        feed.contact = apply_text(a, address_bare_of(span_text(event->occupant->address)));
         feed.session_id = event->occupant->session_id;
     }
     apply_feed(a, &feed);
@@ -50,7 +50,7 @@ static struct apply_room_row_list occupant_of_remote_user(struct apply *a, struc
 
     list.count = 0;
     for (size_t i = 0; i < count; i++)
-        if (span_equal(apply_bare(span_text(list.rows[i]->address)), user))
+        if (span_equal(address_bare_of(span_text(list.rows[i]->address)), user))
             list.rows[list.count++] = list.rows[i];
     return list;
 }
@@ -277,7 +277,7 @@ static bool occupant_is_nick_free(struct apply *a, struct occupant_entry *e)
     /* A visitor must not gain voice through another session. */
     if (!e->row)
         e->role = others.rows[0]->role;
-    return span_equal(apply_bare(span_text(others.rows[0]->address)), e->user);
+    return span_equal(address_bare_of(span_text(others.rows[0]->address)), e->user);
 }
 
 static bool occupant_is_full(struct apply *a, const struct occupant_entry *e)

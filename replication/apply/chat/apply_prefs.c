@@ -34,7 +34,7 @@ static void prefs_note(struct apply *a, struct span user, Store__CountersRow__Pr
 
 static void prefs_mention(struct apply *a, struct span user, struct span address, bool is_added)
 {
-    keyspace_mention(&a->key, a->group, apply_bare(address), KEYSPACE_MENTION_PREFS, user);
+    keyspace_mention(&a->key, a->group, address_bare_of(address), KEYSPACE_MENTION_PREFS, user);
     if (is_added)
         apply_put_bytes(a, KEYSPACE_MENTIONS, SPAN(""));
     else
@@ -118,7 +118,7 @@ static bool prefs_rename_in(struct apply *a, char **names, size_t *count, struct
     bool is_changed = false;
 
     for (size_t i = *count; i-- > 0;)
-        if (span_equal(apply_bare(span_text(names[i])), from)) {
+        if (span_equal(address_bare_of(span_text(names[i])), from)) {
             names[i] = span_is_none(to) ? names[--*count] : apply_text(a, to);
             is_changed = true;
         }
@@ -154,7 +154,7 @@ void apply_prefs_rename_all(struct apply *a, struct span from, struct span to)
 static bool prefs_names(char *const *names, size_t count, struct span with)
 {
     for (size_t i = 0; i < count; i++)
-        if (span_equal(apply_bare(span_text(names[i])), with))
+        if (span_equal(address_bare_of(span_text(names[i])), with))
             return true;
     return false;
 }

@@ -59,7 +59,8 @@ static const Store__RoomRow *retraction_room(struct apply *a, struct span room)
 
 static bool retraction_is_held(struct apply *a, const Store__MessageRow *m, uint64_t index)
 {
-    const struct span from = apply_bare(span_text(m->from)), to = apply_bare(span_text(m->to));
+    const struct span from = address_bare_of(span_text(m->from)),
+                      to = address_bare_of(span_text(m->to));
     const Store__RoomRow *room = m->room ? retraction_room(a, to) : NULL;
 
     if (read_room_is_private(m) && apply_has_level(a, LEVEL_LARGE_ROOMS) &&
@@ -95,11 +96,12 @@ static bool retraction_is_sender(const struct retraction *r, const Store__Messag
 {
     const struct span from = span_text(m->from), sender = span_text(r->command->from);
 
-    if (m->room && span_equal(apply_bare(from), r->owner))
+    if (m->room && span_equal(address_bare_of(from), r->owner))
         return m->room->nick[0] && strcmp(m->room->nick, r->groupchat->nick) == 0;
     if (!m->room && stored_payload_names_muc_user(retraction_body(m)))
         return span_equal(from, sender);
-    return span_equal(apply_address_now(r->a, apply_bare(from), index), apply_bare(sender));
+    return span_equal(apply_address_now(r->a, address_bare_of(from), index),
+                      address_bare_of(sender));
 }
 
 static bool retraction_is_allowed(const struct retraction *r, const Store__MessageRow *m,
@@ -175,7 +177,7 @@ static const Store__MessageRow *retraction_bury(const struct retraction *r, uint
 static void retraction_sender_key(const struct retraction *r)
 {
     keyspace_cluster(&r->a->key, r->a->group, KEYSPACE_CLUSTER_RETRACTION);
-    strbuf_add(&r->a->key, apply_bare(span_text(r->command->from)));
+    strbuf_add(&r->a->key, address_bare_of(span_text(r->command->from)));
     strbuf_add_byte(&r->a->key, '\0');
 }
 
@@ -311,7 +313,8 @@ enum refusal apply_retraction_refusal(struct apply *a, const Store__MessagePut *
                                       const Store__RoomMessage *groupchat)
 {
     struct retraction r = retraction_of(a, c, groupchat);
-    const struct span from = apply_bare(span_text(c->from)), to = apply_bare(span_text(c->to));
+    const struct span from = address_bare_of(span_text(c->from)),
+                      to = address_bare_of(span_text(c->to));
     const struct span owners[] = {groupchat ? span_text(groupchat->only_user) : from,
                                   groupchat ? from : to};
     bool is_complete = true;
@@ -356,7 +359,8 @@ void apply_retraction_message(struct apply *a, const Store__MessagePut *c, struc
     const bool is_private = groupchat && groupchat->only_user[0];
     if (r.id.size == 0 || (is_private && !apply_has_level(a, LEVEL_LARGE_ROOMS)))
         return;
-    const struct span from = apply_bare(span_text(c->from)), to = apply_bare(span_text(c->to));
+    const struct span from = address_bare_of(span_text(c->from)),
+                      to = address_bare_of(span_text(c->to));
     if (is_private)
         (void)(retraction_try(&r, span_text(groupchat->only_user), room) ||
                retraction_try(&r, from, room));

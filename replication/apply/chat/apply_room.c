@@ -162,7 +162,8 @@ static enum refusal room_check_register(struct apply *a, struct room_change *ch,
     if (ch->room.row->config->is_members_only && room_is_member_by_team(a, ch, ch->user))
         return REFUSAL_MEMBER_BY_TEAM;
     if (apply_room_row_is_reserved(a, ch->room.name, s->nick, ch->user) ||
-        (of.count > 0 && !span_equal(apply_bare(span_text(of.rows[0]->address)), ch->user)))
+        (of.count > 0 &&
+         !span_equal(address_bare_of(span_text(of.rows[0]->address)), ch->user)))
         return REFUSAL_NICK_CONFLICT;
     ch->member_count += !apply_room_row_member(a, ch->room.name, ch->user);
     return REFUSAL_NONE;
@@ -251,7 +252,7 @@ static struct apply_room_row_list room_affiliated(struct apply *a, const struct 
 
     list.count = 0;
     for (size_t i = 0; i < count; i++) {
-        const struct span user = apply_bare(span_text(list.rows[i]->address));
+        const struct span user = address_bare_of(span_text(list.rows[i]->address));
         if (span_equal(routing_domain(user), address) &&
             (span_equal(user, address) ||
              (!apply_room_row_member(a, ch->room.name, user) &&

@@ -2,6 +2,7 @@
 #include "replication/apply/chat/apply_room_row.h"
 
 #include "base/util/cleanup.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/apply/apply.h"
 #include "replication/apply/apply_event.h"
 #include "replication/apply/apply_grace.h"
@@ -65,14 +66,12 @@ bool apply_room_row_create(struct apply *a, struct span name, ProtobufCBinaryDat
                            uint32_t rooms_max, struct apply_room_row *ret_room)
 {
     const uint64_t count = room_row_count(a);
-    Store__RoomRow *row = arena_zeroed(a->arena, sizeof(*row));
+    Store__RoomRow *row = RPC_MESSAGE_NEW(a->arena, store__room_row);
 
     if (rooms_max && count >= rooms_max)
         return false;
     apply_put_number(a, KEYSPACE_CLUSTER, count + 1);
-    store__room_row__init(row);
-    row->config = arena_zeroed(a->arena, sizeof(*row->config));
-    store__room_config__init(row->config);
+    row->config = RPC_MESSAGE_NEW(a->arena, store__room_config);
     row->created_us = a->stamp_us;
     row->created_index = row->config_index = a->index;
     row->secret = secret;
@@ -426,8 +425,7 @@ static Store__RoomSessionRow *room_row_session(struct apply *a, ProtobufCBinaryD
     Store__RoomSessionRow *row = APPLY_GET(a, KEYSPACE_ROOMS, store__room_session_row);
     if (row)
         return row;
-    row = arena_zeroed(a->arena, sizeof(*row));
-    store__room_session_row__init(row);
+    row = RPC_MESSAGE_NEW(a->arena, store__room_session_row);
     return row;
 }
 
@@ -444,8 +442,7 @@ static Store__RoomNickRow *room_row_nick(struct apply *a, struct span room, cons
     Store__RoomNickRow *row = APPLY_GET(a, KEYSPACE_ROOMS, store__room_nick_row);
     if (row)
         return row;
-    row = arena_zeroed(a->arena, sizeof(*row));
-    store__room_nick_row__init(row);
+    row = RPC_MESSAGE_NEW(a->arena, store__room_nick_row);
     return row;
 }
 
@@ -532,7 +529,7 @@ static void room_row_count_person(struct apply *a, const struct apply_room_row *
     if (room->row->host_peer || !apply_has_level(a, LEVEL_LARGE_ROOMS))
         return;
     keyspace_room_text(&a->key, a->group, KEYSPACE_ROOM_PERSON, room->name,
-                       apply_bare(span_text(row->address)));
+                       address_bare_of(span_text(row->address)));
     const uint64_t count = apply_get_number(a, KEYSPACE_ROOMS);
     const uint64_t others = count - (!is_entering && count > 0);
     if (others > 0 && others < ROOM_ROW_PERSON_MAX)

@@ -20,8 +20,8 @@ static struct apply_list room_team_rooms(struct apply *a, const char *team, size
 static bool room_team_refresh(struct apply *a, struct apply_room_row *room,
                               Store__RoomOccupantRow *occupant)
 {
-    const Store__RoomAffiliation affiliation =
-        apply_room_row_affiliation(a, room->name, apply_bare(span_text(occupant->address)));
+    const Store__RoomAffiliation affiliation = apply_room_row_affiliation(
+        a, room->name, address_bare_of(span_text(occupant->address)));
     Store__RoomEvent event = STORE__ROOM_EVENT__INIT;
 
     if (affiliation == occupant->affiliation)

@@ -4,6 +4,7 @@
 #include <limits.h>
 
 #include "base/util/cleanup.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/apply/apply.h"
 #include "replication/apply/apply_device_row.h"
 #include "replication/apply/apply_event.h"
@@ -283,7 +284,7 @@ bool apply_session_exists(struct apply *a, struct span user)
 
 Store__SessionRow *apply_session_of_address(struct apply *a, struct span address)
 {
-    const struct span user = apply_bare(address);
+    const struct span user = address_bare_of(address);
     Store__SessionRow **rows = NULL;
     const size_t count = user.size < address.size ? session_row_list(a, user, &rows) : 0;
 
@@ -414,8 +415,7 @@ static void session_row_bind(struct apply *a, const Store__SessionClaim *c)
     }
     session_row_make_space(a, c, rows, count);
 
-    Store__SessionRow *row = arena_zeroed(a->arena, sizeof(*row));
-    store__session_row__init(row);
+    Store__SessionRow *row = RPC_MESSAGE_NEW(a->arena, store__session_row);
     row->session_id = c->session_id;
     row->user = c->user;
     row->resource = c->resource;

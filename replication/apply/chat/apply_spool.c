@@ -96,10 +96,12 @@ static uint64_t spooled_forwarded(struct apply *a, const Store__MessagePut *c, c
 
     if (!apply_has_level(a, LEVEL_COPY_CONTENT))
         return 0;
-    put.to = apply_text(a, apply_bare(span_text(to)));
+    put.to = apply_text(a, address_bare_of(span_text(to)));
     if (!apply_has_user(a, span_text(put.to)))
         put.to = apply_address_forward(a, put.to);
-    return span_is(apply_bare(span_text(c->to)), put.to) ? 0 : spooled_stored(a, &put, session);
+    return span_is(address_bare_of(span_text(c->to)), put.to)
+               ? 0
+               : spooled_stored(a, &put, session);
 }
 
 /* See read_spool_minute_key(). */
@@ -137,7 +139,7 @@ static bool spooled_follow_account(struct apply *a, const char *account, char **
 {
     if (apply_address_follow(a, account, address))
         return false;
-    if (!strstr(apply_text(a, apply_bare(span_text(*address))), ".removed-"))
+    if (!strstr(apply_text(a, address_bare_of(span_text(*address))), ".removed-"))
         *address = apply_text(a, apply_address_retired(a, span_text(*address), account));
     return true;
 }
@@ -199,7 +201,7 @@ void apply_spool_put(struct apply *a, const Store__MessagePut *c)
                 a, LEVEL_SPOOLED_IDS)) /* its proposal may have waited for the quorum */
             spooled_backdate(a, original, spooled->accepted_us);
         if (spooled->is_delivered)
-            apply_message_delivered(a, apply_bare(span_text(c->to)), original);
+            apply_message_delivered(a, address_bare_of(span_text(c->to)), original);
         apply_outcome(a, STORE__RESULT__OUTCOME__DUPLICATE);
         return;
     }
@@ -227,5 +229,5 @@ void apply_spool_put(struct apply *a, const Store__MessagePut *c)
         apply_dedupe_remember_resent(a, &resent);
     }
     if (spooled->is_delivered)
-        apply_message_delivered(a, apply_bare(span_text(c->to)), a->index);
+        apply_message_delivered(a, address_bare_of(span_text(c->to)), a->index);
 }

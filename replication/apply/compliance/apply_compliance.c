@@ -44,7 +44,7 @@ static bool record_begin(struct apply *a, struct record *r)
 static void record_add_user(struct record *r, const char *address)
 {
     struct apply *a = r->apply;
-    const struct span user = apply_bare(span_text(address));
+    const struct span user = address_bare_of(span_text(address));
 
     if (span_index(user, '@') == user.size || !apply_is_local(a, user))
         return;
@@ -147,12 +147,12 @@ void apply_compliance_imported(struct apply *a, const Store__MessagePut *c)
     r.row.is_imported = true;
     r.row.sent_us = a->placed_us;
     r.row.room = c->imported->former_room;
-    if (r.row.room[0] && span_is(apply_bare(span_text(c->from)), r.row.room))
+    if (r.row.room[0] && span_is(address_bare_of(span_text(c->from)), r.row.room))
         r.row.nick = record_resource(a, c->from);
     for (int i = 0; i < 2;
          i++) { /* a hold also covers a former address that nobody has taken */
         const char *party = i ? c->to : c->from;
-        const struct span bare = apply_bare(span_text(party));
+        const struct span bare = address_bare_of(span_text(party));
         const Store__AddressRow *holders = apply_address_row(a, bare);
         record_add_user(&r, party);
         if (holders->n_renamed > 0 && !apply_has_user(a, bare))
@@ -205,7 +205,7 @@ void apply_compliance_message(struct apply *a, const Store__MessagePut *c)
     } else if (r.row.type == STORE__COMPLIANCE_ROW__TYPE__GROUPCHAT) {
         const bool is_sent = apply_is_local(a, from);
         if (!is_sent || !apply_is_local(a, span_text(c->to)))
-            r.row.room = apply_text(a, apply_bare(is_sent ? span_text(c->to) : from));
+            r.row.room = apply_text(a, address_bare_of(is_sent ? span_text(c->to) : from));
         r.row.nick = record_resource(a, is_sent ? "" : c->from);
     }
     record_add_user(&r, r.row.from);
@@ -243,7 +243,7 @@ static void record_found_occupant(struct record_occupants *o,
             addresses[i] = o->addresses[i];
         o->addresses = addresses;
     }
-    o->addresses[o->count++] = apply_text(a, apply_bare(span_text(occupant->address)));
+    o->addresses[o->count++] = apply_text(a, address_bare_of(span_text(occupant->address)));
 }
 
 /* Adds the sender, and the occupants for whom the message is meant. */
@@ -343,7 +343,7 @@ void apply_compliance_room_message(struct apply *a, const Store__MessagePut *c,
 void apply_compliance_room_request(struct apply *a, const Store__MessagePut *c)
 {
     const struct span room = span_text(c->room), to = span_text(c->to);
-    const bool is_private = span_equal(apply_bare(to), room);
+    const bool is_private = span_equal(address_bare_of(to), room);
     struct record r;
 
     if (!record_begin_message(a, c, &r))

@@ -4,6 +4,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/hashmap.h"
 #include "proto/auth/upload_slot.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/apply/apply.h"
 #include "replication/apply/user/apply_address.h"
 #include "replication/read/read_compliance.h"
@@ -55,8 +56,7 @@ void apply_kept_file_keep_named(struct apply *a, Store__ComplianceRow *row)
         if (!row->files)
             row->files =
                 arena_zeroed(a->arena, (1 + text.size / UPLOAD_SLOT_ID_SIZE) * sizeof(void *));
-        Store__ComplianceFile *file = arena_zeroed(a->arena, sizeof(*file));
-        store__compliance_file__init(file);
+        Store__ComplianceFile *file = RPC_MESSAGE_NEW(a->arena, store__compliance_file);
         file->id = apply_text(a, id);
         apply_kept_file_keep(a, file);
         row->files[row->n_files++] = file;

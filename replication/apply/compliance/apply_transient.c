@@ -9,7 +9,7 @@
 
 void apply_transient_put(struct apply *a, const Store__MessagePut *c)
 {
-    const struct span from = span_text(c->from), recipient = apply_bare(span_text(c->to));
+    const struct span from = span_text(c->from), recipient = address_bare_of(span_text(c->to));
 
     if (!apply_message_is_new(a, c))
         return;
@@ -21,7 +21,7 @@ void apply_transient_put(struct apply *a, const Store__MessagePut *c)
         apply_refuse(a, REFUSAL_NO_SUCH_USER);
         return;
     }
-    if (!span_equal(apply_bare(from), recipient) &&
+    if (!span_equal(address_bare_of(from), recipient) &&
         apply_is_blocked(a, span_text(c->to), READ_PRIVACY_MESSAGE, from)) {
         apply_refuse(a, REFUSAL_BLOCKED);
         return;

@@ -335,7 +335,7 @@ static bool wall_add_alias(struct apply *a, Store__WallTableRow *table, const ch
                            const char *target)
 {
     const struct read_wall_sides sides = wall_named_sides(table, team);
-    Store__WallAlias *alias = arena_zeroed(a->arena, sizeof(*alias));
+    Store__WallAlias *alias = RPC_MESSAGE_NEW(a->arena, store__wall_alias);
 
     if (!read_wall_has_side(&sides) || strcmp(team, target) == 0)
         return false;
@@ -343,7 +343,6 @@ static bool wall_add_alias(struct apply *a, Store__WallTableRow *table, const ch
         if (strcmp(table->aliases[i]->team, team) == 0 &&
             strcmp(table->aliases[i]->merged_into, target) == 0)
             return false;
-    store__wall_alias__init(alias);
     alias->team = UNCONST(team);
     alias->merged_into = UNCONST(target);
     table->aliases = wall_grown(a, table->aliases, table->n_aliases);
@@ -408,8 +407,8 @@ enum refusal apply_wall_refuse(struct apply *a, struct span from, struct span to
     Store__FeedRow row = STORE__FEED_ROW__INIT;
 
     row.kind = STORE__FEED_ROW__KIND__WALL_REFUSAL;
-    row.user = apply_text(a, apply_bare(to));
-    row.contact = apply_text(a, apply_bare(from));
+    row.user = apply_text(a, address_bare_of(to));
+    row.contact = apply_text(a, address_bare_of(from));
     row.reason = UNCONST(what);
     if (what)
         apply_feed(a, &row);

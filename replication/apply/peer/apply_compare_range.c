@@ -2,6 +2,7 @@
 #include "replication/apply/peer/apply_compare_range.h"
 
 #include "base/util/cleanup.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/read/read_peer.h"
 
 enum {
@@ -20,8 +21,7 @@ bool apply_compare_range_add(struct apply *a, struct apply_compare_range *range,
     if (compare_range_is_beyond(range, key))
         return false;
     if (hash) {
-        Peering__ComparedItem *item = arena_zeroed(a->arena, sizeof(*item));
-        peering__compared_item__init(item);
+        Peering__ComparedItem *item = RPC_MESSAGE_NEW(a->arena, peering__compared_item);
         item->key = apply_compare_range_bytes(key);
         item->hash = hash;
         if (!range->items)

@@ -2,6 +2,7 @@
 #include "replication/apply/peer/apply_compare_state.h"
 
 #include "base/util/utf8.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/raft/level_past.h"
 #include "replication/read/read_peer.h"
 
@@ -20,12 +21,10 @@ Store__PeerComparisonRow *apply_compare_state_get(struct apply *a, uint64_t peer
     read_peer_key(&a->key, KEYSPACE_PEER_COMPARISON, peer, SPAN_NONE);
     Store__PeerComparisonRow *row = APPLY_GET(a, KEYSPACE_MENTIONS, store__peer_comparison_row);
     if (!row) {
-        row = arena_zeroed(a->arena, sizeof(*row));
-        store__peer_comparison_row__init(row);
+        row = RPC_MESSAGE_NEW(a->arena, store__peer_comparison_row);
     }
     if (!row->here) {
-        row->here = arena_zeroed(a->arena, sizeof(*row->here));
-        peering__comparison_report__init(row->here);
+        row->here = RPC_MESSAGE_NEW(a->arena, peering__comparison_report);
     }
     return row;
 }

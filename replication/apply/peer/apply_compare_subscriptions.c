@@ -2,6 +2,7 @@
 #include "replication/apply/peer/apply_compare_subscriptions.h"
 
 #include "base/util/cleanup.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/apply/peer/apply_compare_state.h"
 #include "replication/apply/peer/apply_move.h"
 #include "replication/apply/peer/apply_outbox.h"
@@ -91,8 +92,7 @@ size_t apply_compare_subscriptions_repair(struct apply *a, uint64_t peer,
 
     if (!grants_is_shared(a, peer, pair.grantor, pair.subscriber))
         return 0;
-    Peering__ComparedItem *item = arena_zeroed(a->arena, sizeof(*item));
-    peering__compared_item__init(item);
+    Peering__ComparedItem *item = RPC_MESSAGE_NEW(a->arena, peering__compared_item);
     item->key = held->key;
     item->held = held->hash;
     keyspace_pair(&a->key, a->group, pair.grantor, pair.subscriber);

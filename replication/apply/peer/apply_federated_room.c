@@ -168,7 +168,7 @@ static bool federated_is_meant(const Store__RoomOccupantRow *occupant,
     if (about->only_role && about->only_role != occupant->role)
         return false;
     return !about->only_user[0] ||
-           (span_is(apply_bare(span_text(occupant->address)), about->only_user) &&
+           (span_is(address_bare_of(span_text(occupant->address)), about->only_user) &&
             (!slash || strcmp(slash + 1, occupant->nick) == 0));
 }
 

@@ -28,7 +28,7 @@ static bool inbound_is_home_to(struct apply *a, const char *address)
         (a->peer == ROUTING_FEDERATION && apply_component_is(a, span_text(address))))
         return true;
     /* An unknown sender or a duplicate is not the peer's fault. */
-    const struct span bare = apply_bare(span_text(address));
+    const struct span bare = address_bare_of(span_text(address));
     const Store__UserRow *local = apply_user(a, bare);
     const Store__PeerRow *peer = apply_outbox_peer(a, a->peer);
     if (peer && !read_peer_is_syncing(a->view, peer) && !apply_homes_is_duplicate(a, bare) &&
@@ -74,10 +74,10 @@ static void inbound_bounce(struct apply *a, const Peering__Bounce *bounce)
     /* The recipient may have left the peer since and have no home cluster, so only a bounce for
      * a local user is refused. A sender's former home passes on the errors that it gets. */
     if (apply_realm(a, span_text(put.to)) == ROUTING_OURS &&
-        apply_has_user(a, apply_bare(span_text(put.to))) &&
-        !apply_move_is_from(a, a->peer, apply_bare(span_text(put.to))) &&
+        apply_has_user(a, address_bare_of(span_text(put.to))) &&
+        !apply_move_is_from(a, a->peer, address_bare_of(span_text(put.to))) &&
         !(apply_has_level(a, LEVEL_PEER_MOVES) &&
-          apply_move_is_from(a, a->peer, apply_bare(span_text(put.from)))))
+          apply_move_is_from(a, a->peer, address_bare_of(span_text(put.from)))))
         apply_refuse(a, REFUSAL_NOT_HOME);
     else
         apply_message_return(a, &put, bounce->reason);

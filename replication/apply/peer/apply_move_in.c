@@ -251,7 +251,8 @@ static void arrival_early_message(struct apply *a, const Peering__MovePart *part
                                   const Store__MessagePut *c)
 {
     const struct span user = span_text(part->user);
-    const struct span from = apply_bare(span_text(c->from)), to = apply_bare(span_text(c->to));
+    const struct span from = address_bare_of(span_text(c->from)),
+                      to = address_bare_of(span_text(c->to));
     const bool is_sent = span_equal(from, user);
     Store__MessageRow row = STORE__MESSAGE_ROW__INIT;
     Store__InboxRow inbox = STORE__INBOX_ROW__INIT;
@@ -310,7 +311,7 @@ static void arrival_message(struct apply *a, const Peering__MovePart *part)
     } else if (part->kind == APPLY_MOVE_ROW_PART(ARCHIVED)) {
         put.past_of = part->user;
         apply_message_put(a, &put);
-    } else if (span_is(apply_bare(span_text(put.to)), part->user)) {
+    } else if (span_is(address_bare_of(span_text(put.to)), part->user)) {
         apply_message_store_received(a, &put);
     }
     a->stamp_us = now_us;

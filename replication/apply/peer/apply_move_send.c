@@ -2,6 +2,7 @@
 #include "replication/apply/peer/apply_move_send.h"
 
 #include "base/util/cleanup.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/apply/compliance/apply_wall.h"
 #include "replication/apply/peer/apply_move_push.h"
 #include "replication/apply/peer/apply_move_row.h"
@@ -118,7 +119,8 @@ static void sending_message(struct apply_move_send *m, uint64_t index, bool is_w
             return;
     }
     if (read_room_is_private(row)) {
-        const struct span from = apply_bare(span_text(row->from)), user = span_text(m->user);
+        const struct span from = address_bare_of(span_text(row->from)),
+                          user = span_text(m->user);
         const bool is_sent = span_equal(apply_address_now(a, from, index), user);
         row = read_room_private_for(row, is_sent ? from : user, a->arena);
     }
@@ -323,8 +325,7 @@ Peering__MovePart *apply_move_send_account(struct apply_move_send *m,
     Peering__MovePart prefs = sending_part(m, APPLY_MOVE_ROW_PART(PREFERENCES));
 
     *part = sending_part(m, APPLY_MOVE_ROW_PART(ACCOUNT));
-    part->account = arena_zeroed(a->arena, sizeof(*part->account));
-    store__object_account__init(part->account);
+    part->account = RPC_MESSAGE_NEW(a->arena, store__object_account);
     part->account->verifiers = account->verifiers;
     part->account->n_verifiers = account->n_verifiers;
     part->account->sets_disabled = true;

@@ -176,7 +176,7 @@ static Store__PeerOutboxRow outbox_row_of(struct apply *a, uint64_t peer, Peerin
     if (to)
         row.to_account = read_identity_of_entry(
             read_peer_entry(a->view, peer, PEERING__DIRECTORY_ENTRY__KIND__USER,
-                            apply_bare(span_text(*to)), a->arena));
+                            address_bare_of(span_text(*to)), a->arena));
     if (sent)
         (void)apply_checked(
             a, read_identity(a->view, span_text(sent->from), a->arena, &row.from_account));
@@ -308,7 +308,7 @@ void apply_outbox_bounce(struct apply *a, uint64_t peer, const Store__MessagePut
     Peering__Bounce bounce = PEERING__BOUNCE__INIT;
 
     stanza.body = (ProtobufCBinaryData){0};
-    if (c->room[0] && !span_is(apply_bare(span_text(c->to)), c->room))
+    if (c->room[0] && !span_is(address_bare_of(span_text(c->to)), c->room))
         stanza.to = c->room; /* an invitation bounces from the room */
     bounce.stanza = &stanza;
     bounce.reason = apply_text(a, span_text(reason));
@@ -411,7 +411,8 @@ static void outbox_return_sent(struct apply *a, uint64_t peer, Store__PeerQueueR
                                const Store__MessagePut *sent, const char *reason)
 {
     const bool has_moved =
-        read_move_destination(a->view, apply_bare(span_text(sent->from)), a->arena) == peer;
+        read_move_destination(a->view, address_bare_of(span_text(sent->from)), a->arena) ==
+        peer;
 
     if (has_moved)
         apply_outbox_queue_put(a, peer, queue);

@@ -20,9 +20,8 @@ enum {
 void apply_own_entry_add(struct apply *a, Peering__DirectoryEntry *entry, const char *name,
                          struct span value)
 {
-    Peering__Attribute *attribute = arena_zeroed(a->arena, sizeof(*attribute));
+    Peering__Attribute *attribute = RPC_MESSAGE_NEW(a->arena, peering__attribute);
 
-    peering__attribute__init(attribute);
     attribute->name = apply_text(a, span_text(name));
     attribute->value = apply_text(a, value);
     if (!entry->attributes)
@@ -125,9 +124,8 @@ static void own_entry_add_version(struct apply *a, Peering__DirectoryEntry *entr
 Peering__DirectoryEntry *apply_own_entry_user(struct apply *a, struct span user,
                                               const Store__UserRow *row)
 {
-    Peering__DirectoryEntry *entry = arena_zeroed(a->arena, sizeof(*entry));
+    Peering__DirectoryEntry *entry = RPC_MESSAGE_NEW(a->arena, peering__directory_entry);
 
-    peering__directory_entry__init(entry);
     entry->address = apply_text(a, user);
     entry->is_removed = !row || row->is_im_disabled;
     if (entry->is_removed)
@@ -159,8 +157,7 @@ Peering__DirectoryEntry *apply_own_entry_room(struct apply *a, struct span name,
     if (entry->is_removed)
         return entry;
     entry->is_hidden = row->is_locked || row->config->is_hidden;
-    entry->person = arena_zeroed(a->arena, sizeof(*entry->person));
-    store__person__init(entry->person);
+    entry->person = RPC_MESSAGE_NEW(a->arena, store__person);
     if (!entry->is_hidden)
         entry->person->name = row->config->name;
     if (apply_has_level(a, LEVEL_ACCOUNT_IDS))

@@ -99,7 +99,7 @@ static void room_compare_add_occupant(struct room_compare_walk *walk,
     strbuf_printf(&walk->content, "%s\n%s\n%d %d\n", occupant->address, occupant->nick,
                   (int)occupant->affiliation, (int)occupant->role);
     if (walk->is_mirror ? apply_is_local(walk->a, address) &&
-                              apply_has_user(walk->a, apply_bare(address)) &&
+                              apply_has_user(walk->a, address_bare_of(address)) &&
                               !apply_room_compare_is_live(walk->a, occupant)
                         : apply_room_compare_is_stray(walk->a, walk->peer, occupant))
         walk->must_leave = true;

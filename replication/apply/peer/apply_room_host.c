@@ -2,6 +2,7 @@
 #include "replication/apply/peer/apply_room_host.h"
 
 #include "base/util/cleanup.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/apply/chat/apply_groupchat.h"
 #include "replication/apply/chat/apply_history.h"
 #include "replication/apply/chat/apply_message.h"
@@ -28,10 +29,9 @@ enum { ROOM_HOST_HISTORY = 50, ROOM_HOST_HISTORY_MAX = 250 };
 static void room_host_use_remote_session(struct apply *a, const char *address,
                                          ProtobufCBinaryData id)
 {
-    const struct span full = span_text(address), bare = apply_bare(full);
+    const struct span full = span_text(address), bare = address_bare_of(full);
 
-    a->session = arena_zeroed(a->arena, sizeof(*a->session));
-    store__session_row__init(a->session);
+    a->session = RPC_MESSAGE_NEW(a->arena, store__session_row);
     a->session->session_id = id;
     a->session->user = apply_text(a, bare);
     a->session->resource = apply_text(a, span_from(full, bare.size + 1));
@@ -205,8 +205,7 @@ void apply_room_host_count(struct apply *a, const struct apply_room_row *room,
         Store__RoomMirror **all = arena_zeroed(a->arena, (at + 1) * sizeof(void *));
         for (size_t i = 0; i < at; i++)
             all[i] = row->mirrors[i];
-        all[at] = arena_zeroed(a->arena, sizeof(*all[at]));
-        store__room_mirror__init(all[at]);
+        all[at] = RPC_MESSAGE_NEW(a->arena, store__room_mirror);
         all[at]->peer = occupant->peer;
         row->mirrors = all;
         row->n_mirrors++;

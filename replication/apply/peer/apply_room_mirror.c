@@ -287,7 +287,7 @@ static void mirror_message(struct apply *a, struct apply_room_row *room,
     const uint64_t now_us = a->stamp_us;
     const bool is_history = update->kind == PEERING__ROOM_UPDATE__KIND__HISTORY;
 
-    if (!span_equal(apply_bare(span_text(put.to)), room->name))
+    if (!span_equal(address_bare_of(span_text(put.to)), room->name))
         return;
     if (is_history) {
         put.past_of = update->room;
@@ -322,7 +322,7 @@ static bool mirror_checks_session(struct apply *a, struct span room,
                                   const Store__RoomOccupantRow *occupant)
 {
     const struct span id = span_of(occupant->session_id.data, occupant->session_id.len);
-    const struct span user = apply_bare(span_text(occupant->address));
+    const struct span user = address_bare_of(span_text(occupant->address));
     const Store__SessionRow *session = apply_session_find(a, id);
     Store__SessionRow gone = STORE__SESSION_ROW__INIT;
 

@@ -64,8 +64,8 @@ void apply_room_withdrawal_files(struct apply *a, const Store__MessageRow *m, ui
 
     if (links.count == 0)
         return;
-    const struct span user = apply_address_now(a, apply_bare(span_text(m->from)), index);
-    const struct span room = apply_bare(span_text(m->to));
+    const struct span user = apply_address_now(a, address_bare_of(span_text(m->from)), index);
+    const struct span room = address_bare_of(span_text(m->to));
     const uint64_t home = apply_peer_of(a, user);
     if (!home || apply_peer_of(a, room) || !read_peer_has_features(apply_outbox_peer(a, home)))
         return;

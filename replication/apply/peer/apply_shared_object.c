@@ -3,6 +3,7 @@
 
 #include "base/util/cleanup.h"
 #include "base/util/cursor.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/apply/apply_object.h"
 #include "replication/apply/peer/apply_homes.h"
 #include "replication/apply/peer/apply_outbox.h"
@@ -56,8 +57,7 @@ static void shared_add_subject(struct apply *a, Peering__Revocations *item, cons
         const Store__ObjectRow *row = APPLY_UNPACK(a, found.rows[i].value, store__object_row);
         if (!row || !span_is(shared_subject(row->name, scope), subject))
             continue;
-        Peering__Revocation *one = arena_zeroed(a->arena, sizeof(*one));
-        peering__revocation__init(one);
+        Peering__Revocation *one = RPC_MESSAGE_NEW(a->arena, peering__revocation);
         one->name = row->name;
         one->revoked_ms = shared_revoked_ms(row);
         one->expires_us = row->expires_us;

@@ -3,6 +3,7 @@
 
 #include <strings.h>
 
+#include "proto/rpc/rpc_message.h"
 #include "replication/apply/apply_grace.h"
 #include "replication/apply/apply_object.h"
 #include "replication/apply/chat/apply_occupant.h"
@@ -51,9 +52,8 @@ static bool restore_may_take(struct apply *a, const Store__RemovalRow *row, stru
 static Store__ArchivePolicy *restore_policy(struct apply *a, const Store__ArchivePolicy *saved,
                                             bool is_held)
 {
-    Store__ArchivePolicy *policy = arena_zeroed(a->arena, sizeof(*policy));
+    Store__ArchivePolicy *policy = RPC_MESSAGE_NEW(a->arena, store__archive_policy);
 
-    store__archive_policy__init(policy);
     if (is_held)
         policy->kind = STORE__ARCHIVE_POLICY__KIND__HOLD;
     else if (saved && saved->kind != STORE__ARCHIVE_POLICY__KIND__HOLD)

@@ -2,6 +2,7 @@
 #include "replication/apply/removal/removal_save.h"
 
 #include "base/util/decimal.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/apply/peer/apply_own_entry.h"
 #include "replication/apply/user/apply_address.h"
 #include "replication/apply/user/pubsub_lookup.h"
@@ -11,16 +12,6 @@
 #include "replication/read/read_object.h"
 #include "replication/read/read_peer.h"
 #include "replication/read/read_removal.h"
-
-#define SAVE_NEW(a, message) ROW_TYPE_CALL(message, save_new, a)
-
-static void *save_new(struct apply *a, const ProtobufCMessageDescriptor *type)
-{
-    void *message = arena_zeroed(a->arena, type->sizeof_message);
-
-    protobuf_c_message_init(type, message);
-    return message;
-}
 
 static ProtobufCBinaryData save_bytes(struct apply *a, struct span bytes)
 {
@@ -39,7 +30,7 @@ static Store__RemovalPart *save_part(struct apply *a, struct removal *r,
                                      Store__RemovalSubject *first,
                                      Store__RemovalSubject *second)
 {
-    Store__RemovalPart *part = SAVE_NEW(a, store__removal_part);
+    Store__RemovalPart *part = RPC_MESSAGE_NEW(a->arena, store__removal_part);
 
     if (r->count == r->capacity) {
         r->capacity = 2 * r->capacity + 16;
@@ -77,7 +68,7 @@ static struct apply_list save_mentions(struct apply *a, struct span named,
 static Store__RemovalSubject *save_subject(struct apply *a, Store__RemovalSubject__Kind kind,
                                            struct span name)
 {
-    Store__RemovalSubject *subject = SAVE_NEW(a, store__removal_subject);
+    Store__RemovalSubject *subject = RPC_MESSAGE_NEW(a->arena, store__removal_subject);
 
     subject->kind = kind;
     subject->name = apply_text(a, name);
@@ -144,7 +135,7 @@ static void save_periods(struct apply *a, Store__RemovalRow *row, uint64_t after
 
     row->periods = arena_zeroed(a->arena, own.count * sizeof(void *));
     for (size_t i = 0; i < own.count; i++) {
-        Store__AddressPeriod *period = SAVE_NEW(a, store__address_period);
+        Store__AddressPeriod *period = RPC_MESSAGE_NEW(a->arena, store__address_period);
         period->address = apply_text(a, own.list[i].address);
         period->after = MAX(own.list[i].after, after);
         period->until = MIN(own.list[i].until, a->index);
@@ -213,7 +204,7 @@ static void save_list(struct apply *a, struct removal *r, const Store__RemovalPa
         if (!span_is_none(only) && !(is_jid && span_is(only, item->value)))
             continue;
         Store__RemovalSubject *named =
-            is_jid ? save_user(a, apply_bare(span_text(item->value))) : NULL;
+            is_jid ? save_user(a, address_bare_of(span_text(item->value))) : NULL;
         if (!named || (is_stored && !named->identity[0])) {
             list->items[list->n_items++] = item;
             continue;
@@ -223,7 +214,7 @@ static void save_list(struct apply *a, struct removal *r, const Store__RemovalPa
         if (!is_stored)
             continue;
         part->is_default = whole->is_default;
-        part->list = SAVE_NEW(a, store__privacy_list);
+        part->list = RPC_MESSAGE_NEW(a->arena, store__privacy_list);
         part->list->name = list->name;
         part->list->items = arena_zeroed(a->arena, sizeof(void *));
         part->list->items[part->list->n_items++] = item;
@@ -284,7 +275,7 @@ static void save_items(struct apply *a, struct removal *r, Store__RemovalPart__K
 static void save_node_member(struct apply *a, struct removal *r, const Store__ItemNodeRow *node,
                              const char *address, const char *owner)
 {
-    const struct span user = apply_bare(span_text(address));
+    const struct span user = address_bare_of(span_text(address));
     Store__RemovalPart *part = save_part(a, r, READ_REMOVAL_PART(PUBSUB_MEMBER),
                                          save_user(a, user), save_user(a, span_text(owner)));
 
@@ -380,7 +371,7 @@ static void save_rows_about(struct apply *a, struct removal *r, struct span user
 
 struct removal removal_save_remote(struct apply *a, struct span user)
 {
-    struct removal r = {.row = SAVE_NEW(a, store__removal_row)};
+    struct removal r = {.row = RPC_MESSAGE_NEW(a->arena, store__removal_row)};
 
     if (!apply_address_row(a, user)->lost_account[0])
         return (struct removal){0};
@@ -393,8 +384,9 @@ struct removal removal_save_remote(struct apply *a, struct span user)
 
 struct removal removal_save_user(struct apply *a, struct span user)
 {
-    struct removal r = {.row = SAVE_NEW(a, store__removal_row)};
-    Store__CountersRow *counters = r.row->counters = SAVE_NEW(a, store__counters_row);
+    struct removal r = {.row = RPC_MESSAGE_NEW(a->arena, store__removal_row)};
+    Store__CountersRow *counters = r.row->counters =
+        RPC_MESSAGE_NEW(a->arena, store__counters_row);
 
     r.row->user = apply_user(a, user);
     if (!r.row->user)
@@ -425,7 +417,7 @@ struct removal removal_save_user(struct apply *a, struct span user)
 
 struct removal removal_save_room(struct apply *a, struct span room)
 {
-    struct removal r = {.row = SAVE_NEW(a, store__removal_row)};
+    struct removal r = {.row = RPC_MESSAGE_NEW(a->arena, store__removal_row)};
 
     r.row->subject = save_room(a, room, &r.row->room);
     if (!r.row->subject)
@@ -451,7 +443,7 @@ struct removal removal_save_room(struct apply *a, struct span room)
 
 struct removal removal_save_team(struct apply *a, struct span team, size_t members_max)
 {
-    struct removal r = {.row = SAVE_NEW(a, store__removal_row)};
+    struct removal r = {.row = RPC_MESSAGE_NEW(a->arena, store__removal_row)};
 
     r.row->team = save_team_row(a, team);
     if (!r.row->team)

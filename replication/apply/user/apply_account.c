@@ -3,6 +3,7 @@
 
 #include "base/util/cleanup.h"
 #include "proto/auth/totp.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/apply/apply.h"
 #include "replication/apply/apply_event.h"
 #include "replication/apply/peer/apply_homes.h"
@@ -111,8 +112,7 @@ static void account_change_factor(struct apply *a, struct span user, Store__User
             factor->index = a->index;
         }
     } else if (!is_use) {
-        factor = row->second_factor = arena_zeroed(a->arena, sizeof(*factor));
-        store__second_factor__init(factor);
+        factor = row->second_factor = RPC_MESSAGE_NEW(a->arena, store__second_factor);
         factor->secret = c->secret;
         factor->index = a->index;
         factor->enabled_us = a->stamp_us;

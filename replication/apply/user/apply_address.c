@@ -3,6 +3,7 @@
 
 #include "base/util/cleanup.h"
 #include "base/util/utf8.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/apply/chat/apply_history.h"
 #include "replication/raft/level_past.h"
 #include "replication/read/read_identity.h"
@@ -99,8 +100,8 @@ bool apply_address_has_messages(struct apply *a, struct span user)
 char *apply_address_forward(struct apply *a, char *address)
 {
     struct span to = SPAN_NONE;
-    const int rc = read_address_forward(a->view, apply_bare(span_text(address)), a->stamp_us,
-                                        a->arena, &to);
+    const int rc = read_address_forward(a->view, address_bare_of(span_text(address)),
+                                        a->stamp_us, a->arena, &to);
 
     return holder_checked(a, rc) == 1 ? apply_text(a, to) : address;
 }
@@ -131,9 +132,8 @@ static Store__AddressPeriod *holder_append(struct apply *a, Store__AddressPeriod
                                            size_t *count, struct read_address_period from)
 {
     Store__AddressPeriod **grown = arena_zeroed(a->arena, (*count + 1) * sizeof(void *));
-    Store__AddressPeriod *period = arena_zeroed(a->arena, sizeof(*period));
+    Store__AddressPeriod *period = RPC_MESSAGE_NEW(a->arena, store__address_period);
 
-    store__address_period__init(period);
     period->address = apply_text(a, from.address);
     period->after = from.after;
     period->until = from.until;
@@ -242,13 +242,11 @@ struct read_address_periods apply_address_remove(struct apply *a, struct span ad
 
 struct span apply_address_retired(struct apply *a, struct span address, const char *tag)
 {
-    CLEANUP(strbuf_done) struct strbuf text = {0};
     const size_t at = span_index(address, '@');
 
-    strbuf_printf(&text, "%.*s.removed-%.8s%.*s",
-                  SPAN_ARG(utf8_cut(span_first(address, at), HOLDER_NAME_MAX)), tag,
-                  SPAN_ARG(span_from(address, at)));
-    return arena_copy(a->arena, strbuf_span(&text));
+    return span_text(arena_printf(a->arena, "%.*s.removed-%.8s%.*s",
+                                  SPAN_ARG(utf8_cut(span_first(address, at), HOLDER_NAME_MAX)),
+                                  tag, SPAN_ARG(span_from(address, at))));
 }
 
 static struct span holder_retired_address(struct apply *a, struct span address)

@@ -149,7 +149,7 @@ static struct block_change block_follow_lists(struct apply *a, struct span user,
     for (size_t i = 0; i < count; i++) {
         Store__PrivacyItem *item = standard->items[i];
         if (!read_privacy_is_block(item) ||
-            span_equal(apply_bare(span_text(item->value)), user))
+            span_equal(address_bare_of(span_text(item->value)), user))
             continue;
         (void)hashmap_set(&wanted, span_text(item->value), item);
         block_add(a, &change, item->value);
@@ -253,7 +253,7 @@ static bool block_is_good(const Store__BlockSet *c)
 static bool block_names_self(const Store__BlockSet *c)
 {
     for (size_t i = 0; i < c->n_add; i++)
-        if (span_equal(apply_bare(span_text(c->add[i])), span_text(c->user)))
+        if (span_equal(address_bare_of(span_text(c->add[i])), span_text(c->user)))
             return true;
     return false;
 }
@@ -338,7 +338,7 @@ static void block_replace_mentions(struct apply *a, struct span to)
         if (!span_is_none(to)) {
             strbuf_clear(&renamed);
             strbuf_add(&renamed, to);
-            strbuf_add(&renamed, span_from(address, apply_bare(address).size));
+            strbuf_add(&renamed, span_from(address, address_bare_of(address).size));
             replacement = apply_text(a, strbuf_span(&renamed));
         }
         if (apply_counters(a, user)->has_privacy) {
@@ -409,7 +409,7 @@ void apply_block_rename_own(struct apply *a, struct span from, struct span to)
     change.count = 0;
     for (size_t i = 0; i < own.count; i++) {
         const struct span address = keyspace_text_at(own.rows[i].key, 1);
-        if (!span_equal(apply_bare(address), to))
+        if (!span_equal(address_bare_of(address), to))
             block_add(a, &change, apply_text(a, address));
     }
     Store__CountersRow *counters = apply_counters(a, to);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "replication/apply/user/apply_contact_group.h"
 
+#include "proto/rpc/rpc_message.h"
 #include "replication/apply/apply.h"
 #include "replication/apply/user/roster_side.h"
 #include "replication/read/read_contact_group.h"
@@ -94,8 +95,7 @@ static Store__UserContactGroupsRow *group_of_user(struct apply *a, struct span u
         APPLY_GET(a, KEYSPACE_ROSTER, store__user_contact_groups_row);
 
     if (!row) {
-        row = arena_zeroed(a->arena, sizeof(*row));
-        store__user_contact_groups_row__init(row);
+        row = RPC_MESSAGE_NEW(a->arena, store__user_contact_groups_row);
     }
     return row;
 }
@@ -259,8 +259,7 @@ static void group_set_options(struct group *g, const Store__ContactGroupOptions 
 
 static void group_create(struct group *g, Store__ContactGroupOptions *options)
 {
-    g->row = arena_zeroed(g->a->arena, sizeof(*g->row));
-    store__contact_group_row__init(g->row);
+    g->row = RPC_MESSAGE_NEW(g->a->arena, store__contact_group_row);
     g->row->options = options;
     read_contact_group_name_key(&g->a->key, span_text(options->name), g->id);
     apply_put_bytes(g->a, KEYSPACE_MENTIONS, SPAN(""));

@@ -2,6 +2,7 @@
 #include "replication/apply/user/apply_item.h"
 
 #include "base/util/cleanup.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/apply/apply.h"
 #include "replication/apply/chat/apply_conversation.h"
 #include "replication/apply/chat/apply_session.h"
@@ -327,11 +328,9 @@ static void item_make_space(struct apply *a, const struct item_change *change)
 
 static void item_make_node(struct apply *a, struct item_change *change)
 {
-    Store__ItemNodeRow *node = arena_zeroed(a->arena, sizeof(*node));
+    Store__ItemNodeRow *node = RPC_MESSAGE_NEW(a->arena, store__item_node_row);
 
-    store__item_node_row__init(node);
-    node->options = arena_zeroed(a->arena, sizeof(*node->options));
-    store__item_options__init(node->options);
+    node->options = RPC_MESSAGE_NEW(a->arena, store__item_options);
     if (change->step->options)
         item_set_options(a, node->options, change->step->options);
     change->node = node;
@@ -631,7 +630,7 @@ void apply_item_rename_subscriber(struct apply *a, struct span from, struct span
 
     for (size_t i = 0; i < rows.count; i++) {
         const struct span path = span_from(keyspace_text_at(rows.rows[i].key, 1), 1);
-        const struct span owner = apply_bare(path);
+        const struct span owner = address_bare_of(path);
         const char *name = apply_text(a, span_from(path, owner.size + 1));
         Store__ItemNodeRow *node = apply_item_node(a, owner, name);
         apply_delete_key(a, KEYSPACE_MENTIONS, rows.rows[i].key);

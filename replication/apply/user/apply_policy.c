@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "replication/apply/user/apply_policy.h"
 
+#include "proto/rpc/rpc_message.h"
 #include "replication/apply/apply.h"
 #include "replication/apply/apply_grace.h"
 #include "replication/apply/compliance/apply_holds.h"
@@ -95,10 +96,9 @@ void apply_policy_set(struct apply *a, const Store__ArchivePolicySet *c)
 
 void apply_policy_hold(struct apply *a, struct span user)
 {
-    Store__ArchivePolicy *hold = arena_zeroed(a->arena, sizeof(*hold));
+    Store__ArchivePolicy *hold = RPC_MESSAGE_NEW(a->arena, store__archive_policy);
     const Store__ArchivePolicy *replaced = apply_counters(a, user)->policy;
 
-    store__archive_policy__init(hold);
     hold->kind = STORE__ARCHIVE_POLICY__KIND__HOLD;
     policy_store(a, user, hold);
     if (!replaced || replaced->kind == STORE__ARCHIVE_POLICY__KIND__HOLD)

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "proto/rpc/rpc_message.h"
 #include "replication/apply/apply.h"
 #include "replication/read/read.h"
 #include "replication/read/read_privacy.h"
@@ -43,8 +44,7 @@ static Store__PrivacyList *edit_list_made(struct apply *a, Store__PrivacyLists *
 {
     Store__PrivacyList *list = read_privacy_find(lists, name);
     if (!list) {
-        list = arena_zeroed(a->arena, sizeof(*list));
-        store__privacy_list__init(list);
+        list = RPC_MESSAGE_NEW(a->arena, store__privacy_list);
         list->name = name;
         lists->lists = edit_appended(a, (void *)lists->lists, &lists->n_lists, list);
     }
@@ -198,10 +198,9 @@ struct edit_sessions {
 static void edit_activate(struct apply *a, Store__PrivacyLists *lists,
                           const Store__SessionRow *session, char *name)
 {
-    Store__PrivacyActive *active = arena_zeroed(a->arena, sizeof(*active));
+    Store__PrivacyActive *active = RPC_MESSAGE_NEW(a->arena, store__privacy_active);
     const struct span id = span_of(session->session_id.data, session->session_id.len);
 
-    store__privacy_active__init(active);
     active->session_id = (ProtobufCBinaryData){id.size, (uint8_t *)apply_text(a, id)};
     active->resource = apply_text(a, span_text(session->resource));
     active->list = name;

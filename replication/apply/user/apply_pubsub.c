@@ -2,6 +2,7 @@
 #include "replication/apply/user/apply_pubsub.h"
 
 #include "base/util/cleanup.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/apply/apply.h"
 #include "replication/apply/user/apply_address.h"
 #include "replication/apply/user/apply_item.h"
@@ -28,7 +29,7 @@ static struct pubsub_node pubsub_node_find(struct apply *a, char *name)
 static void pubsub_node_index(struct apply *a, const struct pubsub_node *node,
                               const char *address)
 {
-    const struct span user = apply_bare(span_text(address));
+    const struct span user = address_bare_of(span_text(address));
     const Store__ItemNodeRow *row = node->row;
 
     keyspace_mention(&a->key, a->group, user, KEYSPACE_MENTION_PUBSUB, span_text(node->name));
@@ -80,7 +81,7 @@ static void pubsub_prune(struct apply *a, const struct pubsub_node *node, struct
 
     for (size_t i = o->n_subscribers; i-- > 0;) {
         const char *address = o->subscribers[i];
-        const struct span user = apply_bare(span_text(address));
+        const struct span user = address_bare_of(span_text(address));
         if (span_equal(user, removed) || pubsub_privilege_read_refusal(node->row, user)) {
             o->subscribers[i] = o->subscribers[--o->n_subscribers];
             pubsub_node_index(a, node, address);
@@ -91,7 +92,7 @@ static void pubsub_prune(struct apply *a, const struct pubsub_node *node, struct
 static enum refusal pubsub_set_subscription(struct apply *a, Store__ItemNodeRow *row,
                                             const Store__PubsubSubscription *s, bool is_managed)
 {
-    const struct span user = apply_bare(span_text(s->address));
+    const struct span user = address_bare_of(span_text(s->address));
     Store__ItemOptions *o = row->options;
     const bool was_subscribed = pubsub_cancel(o, s->address);
 
@@ -117,7 +118,7 @@ static enum refusal pubsub_set_subscriptions(struct apply *a, const struct pubsu
     for (size_t i = 0; i < c->n_subscriptions; i++) {
         const Store__PubsubSubscription *s = c->subscriptions[i];
         enum refusal refusal =
-            c->is_managed || span_equal(apply_bare(span_text(s->address)), user)
+            c->is_managed || span_equal(address_bare_of(span_text(s->address)), user)
                 ? pubsub_set_subscription(a, node->row, s, c->is_managed)
                 : REFUSAL_FORBIDDEN;
         if (refusal)
@@ -141,8 +142,7 @@ static void pubsub_affiliate(struct apply *a, Store__ItemNodeRow *row, const cha
     row->n_members = left;
     if (affiliation == PUBSUB_PRIVILEGE(NONE))
         return;
-    Store__PubsubMember *member = arena_zeroed(a->arena, sizeof(*member));
-    store__pubsub_member__init(member);
+    Store__PubsubMember *member = RPC_MESSAGE_NEW(a->arena, store__pubsub_member);
     member->address = apply_text(a, span_text(address));
     member->affiliation = affiliation;
     row->members = pubsub_list_grown(a, (void *)row->members, row->n_members);
@@ -174,7 +174,7 @@ static enum refusal pubsub_set_affiliations(struct apply *a, const struct pubsub
 static bool pubsub_is_publisher(struct apply *a, const struct pubsub_node *node,
                                 const Store__ItemRow *item, struct span user)
 {
-    const struct span publisher = apply_bare(span_text(item->publisher));
+    const struct span publisher = address_bare_of(span_text(item->publisher));
 
     if (!apply_address_has_history(a, user))
         return span_equal(publisher, user);

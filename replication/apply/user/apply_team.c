@@ -3,6 +3,7 @@
 
 #include <strings.h>
 
+#include "proto/rpc/rpc_message.h"
 #include "proto/rpc/rpc_table.h"
 #include "replication/apply/apply.h"
 #include "replication/apply/apply_event.h"
@@ -390,8 +391,7 @@ static Store__TeamRow *team_merge_target(struct apply *a, const Store__TeamChang
     }
     const bool is_created = !target;
     if (is_created) {
-        target = arena_zeroed(a->arena, sizeof(*target));
-        store__team_row__init(target);
+        target = RPC_MESSAGE_NEW(a->arena, store__team_row);
         target->archive = row->archive;
         target->role = row->role;
         target->contact_group = row->contact_group;

@@ -16,7 +16,7 @@ size_t pubsub_privilege_subscriptions(const Store__ItemNodeRow *node, struct spa
     size_t count = 0;
 
     for (size_t i = 0; i < node->options->n_subscribers; i++)
-        count += span_equal(apply_bare(span_text(node->options->subscribers[i])), user);
+        count += span_equal(address_bare_of(span_text(node->options->subscribers[i])), user);
     return count;
 }
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "replication/apply/user/roster_side.h"
 
+#include "proto/rpc/rpc_message.h"
 #include "replication/apply/apply.h"
 #include "replication/raft/level_past.h"
 #include "replication/read/read_cursor.h"
@@ -82,8 +83,7 @@ static Store__PrivacyEvent *roster_privacy_event(struct apply *a, const struct r
 
     if (!apply_counters(a, s->user)->has_privacy)
         return NULL;
-    Store__PrivacyEvent *event = arena_zeroed(a->arena, sizeof(*event));
-    store__privacy_event__init(event);
+    Store__PrivacyEvent *event = RPC_MESSAGE_NEW(a->arena, store__privacy_event);
     (void)apply_checked(a, read_roster_item(a->view, s->user, s->contact, &item));
     uint8_t *packed =
         arena_zeroed(a->arena, item ? store__roster_row__get_packed_size(item) : 1);

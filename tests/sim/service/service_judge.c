@@ -300,7 +300,7 @@ void service_judge_got(struct service_device *d, struct span text, bool is_degra
 static bool judge_can_hand_over(const struct service_device *d, const struct service_node *n,
                                 const struct service_node *partner)
 {
-    const struct span user = im_bare(span_text(d->address));
+    const struct span user = address_bare_of(span_text(d->address));
     struct im_worker *w = im_worker_of(n->im, user), *other = im_worker_of(partner->im, user);
     const struct session *session = hashmap_find(&w->sessions, span_of(d->id, SESSION_ID_SIZE));
     return session && session->is_resumable_stored && session->live.epoch &&

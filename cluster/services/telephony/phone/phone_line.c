@@ -153,12 +153,11 @@ static bool line_resolve_users(struct object_edit *edit, Admin__Line *line)
                                      "%s", error.text);
         line->users[i] = user->address;
         if (is_telephony && !user->publish_phone_presence) {
-            CLEANUP(strbuf_done) struct strbuf notice = {0};
-            strbuf_printf(&notice,
-                          "its state is not published until you run: presencectl user "
-                          "update %s --publish-phone-presence true",
-                          user->name);
-            edit->notice = arena_text(edit->arena, strbuf_span(&notice));
+            edit->notice =
+                arena_printf(edit->arena,
+                             "its state is not published until you run: presencectl user "
+                             "update %s --publish-phone-presence true",
+                             user->name);
         }
     }
     return true;

@@ -4,7 +4,6 @@
 #include "base/event/loop.h"
 #include "base/event/pool.h"
 #include "base/net/dns_lookup.h"
-#include "base/util/cleanup.h"
 #include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
@@ -232,13 +231,12 @@ struct hosts_call {
 
 static void hosts_reply(const char *unresolved, void *arg)
 {
-    CLEANUP(strbuf_done) struct strbuf notice = {0};
     struct hosts_call *c = arg;
 
     if (unresolved) {
-        strbuf_printf(&notice, "%s has no address in DNS; it matches no source until it has",
-                      unresolved);
-        c->edit.notice = arena_text(&c->call->arena, strbuf_span(&notice));
+        c->edit.notice = arena_printf(
+            &c->call->arena, "%s has no address in DNS; it matches no source until it has",
+            unresolved);
     }
     object_rpc_reply(c->call, &c->edit);
 }

@@ -227,9 +227,8 @@ struct readdress {
 static void readdress_note(struct readdress *r, const struct object_kind *kind,
                            const char *name)
 {
-    CLEANUP(strbuf_done) struct strbuf step = {0};
-    strbuf_printf(&step, "%s %s: %s is now %s", kind->title, name, r->former, r->address);
-    r->steps[r->step_count++] = arena_text(&r->call->arena, strbuf_span(&step));
+    r->steps[r->step_count++] = arena_printf(&r->call->arena, "%s %s: %s is now %s",
+                                             kind->title, name, r->former, r->address);
 }
 
 /* The request can give the AXL password again, but not a gateway's password. */

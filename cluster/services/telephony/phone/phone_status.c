@@ -9,11 +9,8 @@
 static char *status_name(const Admin__PresenceGateway *gateway, enum phone_status_part part,
                          struct arena *arena)
 {
-    CLEANUP(strbuf_done) struct strbuf name = {0};
-
-    strbuf_printf(&name, "%s/%s", gateway->uuid,
-                  part == PHONE_STATUS_PROBE ? "probe" : "subscribe");
-    return arena_text(arena, strbuf_span(&name));
+    return arena_printf(arena, "%s/%s", gateway->uuid,
+                        part == PHONE_STATUS_PROBE ? "probe" : "subscribe");
 }
 
 /* NULL if there is none for this version of the gateway. */

@@ -134,9 +134,7 @@ static bool user_name_is_valid(struct span name, struct span domain)
 
 static struct span user_at_domain(struct span name, struct span domain, struct arena *arena)
 {
-    CLEANUP(strbuf_done) struct strbuf text = {0};
-    strbuf_printf(&text, "%.*s@%.*s", SPAN_ARG(name), SPAN_ARG(domain));
-    return arena_copy(arena, strbuf_span(&text));
+    return span_text(arena_printf(arena, "%.*s@%.*s", SPAN_ARG(name), SPAN_ARG(domain)));
 }
 
 const char *phone_users_credential(struct phone_users *users, struct span username,

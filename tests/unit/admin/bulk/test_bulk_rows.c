@@ -4,6 +4,7 @@
 
 #include "admin/bulk/bulk_rows.h"
 #include "base/util/cleanup.h"
+#include "proto/rpc/rpc_message.h"
 #include "tests/support/store.h"
 
 enum { ROW_COUNT = BULK_ROWS_PART_MAX };
@@ -46,7 +47,7 @@ static Admin__Job *store_input(struct store *s)
     Admin__BulkRow *rows[ROW_COUNT];
 
     for (uint32_t i = 0; i < ROW_COUNT; i++) {
-        rows[i] = object_value_new(&admin__bulk_row__descriptor, &s->arena);
+        rows[i] = RPC_MESSAGE_NEW(&s->arena, admin__bulk_row);
         rows[i]->line = i + 1;
     }
     chunk.rows = rows;

@@ -56,12 +56,23 @@ static void copy_ends_with_nul(void **state)
     arena_done(&a);
 }
 
+static void text_is_formatted_at_any_length(void **state)
+{
+    (void)state;
+    struct arena a = {0};
+    assert_string_equal(arena_printf(&a, "%s", ""), "");
+    assert_string_equal(arena_printf(&a, "%s-%d", "n", 7), "n-7");
+    assert_int_equal(strlen(arena_printf(&a, "%70000d", 1)), 70000);
+    arena_done(&a);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(memory_is_zeroed_aligned_and_apart),
         cmocka_unit_test(block_boundaries),
         cmocka_unit_test(copy_ends_with_nul),
+        cmocka_unit_test(text_is_formatted_at_any_length),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

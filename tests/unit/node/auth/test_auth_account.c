@@ -7,6 +7,7 @@
 #include "proto/rpc/object/kinds_directory.h"
 #include "proto/rpc/object/kinds_ldap.h"
 #include "proto/rpc/object/object_rules.h"
+#include "proto/rpc/rpc_message.h"
 #include "tests/support/failing_reads.h"
 #include "tests/support/store.h"
 
@@ -33,7 +34,7 @@ static void a_failed_read_does_not_replace_the_ldap_bind(void **state)
     Store__ObjectOp *op =
         object_batch_put(&batch, &kinds_directory_user, user, OBJECT_BATCH_REPLACE);
     op->key = UNCONST(STORE_ALICE);
-    op->account = object_value_new(&store__object_account__descriptor, &s.arena);
+    op->account = RPC_MESSAGE_NEW(&s.arena, store__object_account);
     assert_int_equal(store_apply(&s, object_batch_command(&batch)).outcome,
                      STORE__RESULT__OUTCOME__DONE);
     FAILING_READS_EACH (nth) {

@@ -4,6 +4,7 @@
 #include "base/util/cleanup.h"
 #include "proto/rpc/object/kinds_ldap.h"
 #include "proto/rpc/object/object_value.h"
+#include "proto/rpc/rpc_message.h"
 #include "proto/rpc/rpc_notice.h"
 
 static void a_notice_has_a_warning_and_a_remark(void **state)
@@ -22,7 +23,7 @@ static void a_notice_has_a_warning_and_a_remark(void **state)
         CLEANUP(arena_done) struct arena arena = {0};
         const struct rpc_notice given = {span_text(rows[i].warning), span_text(rows[i].remark)};
         char *text = rpc_notice_format(given, &arena);
-        void *reply = object_value_new(kinds_ldap_directory.type, &arena);
+        void *reply = rpc_message_new(&arena, kinds_ldap_directory.type);
         *(char **)object_value_at(reply, "notice") = text;
         const struct rpc_notice read = rpc_notice_of(reply);
         if (strcmp(text, rows[i].text) != 0 || !span_is(read.warning, rows[i].warning) ||
@@ -36,7 +37,7 @@ static void a_reply_without_the_field_has_neither(void **state)
     (void)state;
     CLEANUP(arena_done) struct arena arena = {0};
     const struct rpc_notice read =
-        rpc_notice_of(object_value_new(kinds_ldap_directory.list, &arena));
+        rpc_notice_of(rpc_message_new(&arena, kinds_ldap_directory.list));
     assert_int_equal(read.warning.size + read.remark.size, 0);
 }
 

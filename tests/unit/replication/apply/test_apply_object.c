@@ -2,6 +2,7 @@
 #include "tests/support/unit.h"
 
 #include "proto/rpc/object/object_value.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/apply/apply_object.h"
 #include "replication/read/read_object.h"
 #include "tests/support/store.h"
@@ -31,23 +32,22 @@ static int teardown(void **state)
 
 static Store__ObjectOp *op_of(Store__ObjectOp__Mode mode, uint32_t kind, const char *key)
 {
-    Store__ObjectOp *op = object_value_new(&store__object_op__descriptor, &store.arena);
+    Store__ObjectOp *op = RPC_MESSAGE_NEW(&store.arena, store__object_op);
     op->mode = mode;
     op->kind = kind;
     op->key = store_text(&store, key);
     op->is_required = true;
-    op->row = object_value_new(&store__object_row__descriptor, &store.arena);
+    op->row = RPC_MESSAGE_NEW(&store.arena, store__object_row);
     op->row->name = op->row->uuid = op->key;
     if (kind == READ_OBJECT_USER)
-        op->account = object_value_new(&store__object_account__descriptor, &store.arena);
+        op->account = RPC_MESSAGE_NEW(&store.arena, store__object_account);
     return op;
 }
 
 static Store__ObjectOp *referring(Store__ObjectOp *op, uint32_t kind, const char *key)
 {
     op->row->references = arena_zeroed(&store.arena, sizeof(void *));
-    op->row->references[0] =
-        object_value_new(&store__object_reference__descriptor, &store.arena);
+    op->row->references[0] = RPC_MESSAGE_NEW(&store.arena, store__object_reference);
     op->row->references[0]->kind = kind;
     op->row->references[0]->key = store_text(&store, key);
     op->row->n_references = 1;
@@ -57,7 +57,7 @@ static Store__ObjectOp *referring(Store__ObjectOp *op, uint32_t kind, const char
 static Store__ObjectOp *indexed(Store__ObjectOp *op, const char *value)
 {
     op->row->keys = arena_zeroed(&store.arena, sizeof(void *));
-    op->row->keys[0] = object_value_new(&store__object_key__descriptor, &store.arena);
+    op->row->keys[0] = RPC_MESSAGE_NEW(&store.arena, store__object_key);
     op->row->keys[0]->index = INDEX;
     op->row->keys[0]->value = store_text(&store, value);
     op->row->keys[0]->is_unique = true;

@@ -5,6 +5,7 @@
 #include "cluster/services/directory/directory_change.h"
 #include "cluster/services/directory/directory_name.h"
 #include "proto/rpc/object/object_rules.h"
+#include "proto/rpc/rpc_message.h"
 #include "tests/support/store.h"
 
 #define AT "@demo.example"
@@ -74,7 +75,7 @@ static void add_unchecked(struct names names)
     Store__ObjectOp *op =
         object_batch_put(&batch, &kinds_directory_user, user_of(names), OBJECT_BATCH_CREATE);
     op->key = store_text(&store, names.address);
-    op->account = object_value_new(&store__object_account__descriptor, &store.arena);
+    op->account = RPC_MESSAGE_NEW(&store.arena, store__object_account);
     object_batch_index(&batch, op, 1, directory_user_fold_id(span_text(names.id), &store.arena),
                        true);
     assert_true(commit(&batch));

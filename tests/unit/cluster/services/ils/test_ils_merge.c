@@ -4,12 +4,13 @@
 
 #include "base/util/cleanup.h"
 #include "cluster/services/ils/ils_merge.h"
+#include "proto/rpc/rpc_message.h"
 
 enum { SERIAL = 5 };
 
 static Peering__IlsMember *member_of(const char *id, const char *hub, struct arena *arena)
 {
-    Peering__IlsMember *member = object_value_new(&peering__ils_member__descriptor, arena);
+    Peering__IlsMember *member = RPC_MESSAGE_NEW(arena, peering__ils_member);
 
     member->cluster_id = member->instance = member->keys = arena_text(arena, span_text(id));
     member->role = arena_text(arena, hub[0] ? SPAN("spoke") : SPAN("hub"));

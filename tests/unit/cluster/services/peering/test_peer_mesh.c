@@ -4,16 +4,17 @@
 #include "base/util/cleanup.h"
 #include "cluster/services/peering/peer_mesh.h"
 #include "proto/rpc/object/object_value.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/read/read_peer.h"
 
 /* A CA's text stands for its certificate. */
 static Store__PeerRow *row_of(const char *name, const char *authority, struct arena *arena)
 {
-    Store__PeerRow *row = object_value_new(&store__peer_row__descriptor, arena);
+    Store__PeerRow *row = RPC_MESSAGE_NEW(arena, store__peer_row);
 
     row->name = UNCONST(name);
     row->is_up = true;
-    row->cluster = object_value_new(&peering__cluster_info__descriptor, arena);
+    row->cluster = RPC_MESSAGE_NEW(arena, peering__cluster_info);
     row->cluster->authority = UNCONST(authority);
     return row;
 }
@@ -21,10 +22,10 @@ static Store__PeerRow *row_of(const char *name, const char *authority, struct ar
 static Peering__MeshPeer *report(Store__PeerRow *row, const char *name, const char *authority,
                                  struct arena *arena)
 {
-    Peering__MeshPeer *peer = object_value_new(&peering__mesh_peer__descriptor, arena);
+    Peering__MeshPeer *peer = RPC_MESSAGE_NEW(arena, peering__mesh_peer);
 
     if (!row->mesh) {
-        row->mesh = object_value_new(&peering__mesh__descriptor, arena);
+        row->mesh = RPC_MESSAGE_NEW(arena, peering__mesh);
         row->mesh->peers = arena_zeroed(arena, 100 * sizeof(void *));
     }
     peer->name = UNCONST(name);
@@ -67,7 +68,7 @@ static void a_link_is_as_bad_as_its_worse_end(void **unused)
     report(rows[1], "west", "W", &arena)->is_up = false;
     assert_string_equal(links_of(rows, 2, &arena),
                         "east west up; east south up; west south down; ");
-    rows[1]->silence = object_value_new(&store__peer_silence__descriptor, &arena);
+    rows[1]->silence = RPC_MESSAGE_NEW(&arena, store__peer_silence);
     assert_string_equal(links_of(rows, 2, &arena),
                         "east west up; east south down; west south up; ");
 }

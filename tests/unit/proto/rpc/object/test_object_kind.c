@@ -3,6 +3,7 @@
 
 #include "base/util/cleanup.h"
 #include "proto/rpc/object/object_rules.h"
+#include "proto/rpc/rpc_message.h"
 
 static void ids_and_nouns_are_unique(void **state)
 {
@@ -52,7 +53,7 @@ static void rows_name_fields_kinds_and_valid_defaults(void **state)
     struct object_error error;
     for (size_t n = 0; object_kind_at(n); n++) {
         const struct object_kind *kind = object_kind_at(n);
-        void *object = object_value_new(kind->type, &arena);
+        void *object = rpc_message_new(&arena, kind->type);
         for (size_t i = 0; i < kind->field_count; i++) {
             const struct object_field *field = &kind->fields[i];
             assert_non_null(object_value_field(object, field->name));

@@ -4,6 +4,7 @@
 #include "base/util/cleanup.h"
 #include "proto/rpc/object/kinds_directory.h"
 #include "proto/rpc/object/object_rules.h"
+#include "proto/rpc/rpc_message.h"
 
 static void formats(void **state)
 {
@@ -91,7 +92,7 @@ static void a_mask_names_only_what_may_change(void **state)
     for (size_t i = 0; i < COUNT_OF(rows); i++) {
         CLEANUP(arena_done) struct arena arena = {0};
         Admin__EndUser *to = object_rules_new(&kinds_directory_user, &arena);
-        Admin__EndUser *from = object_value_new(kinds_directory_user.type, &arena);
+        Admin__EndUser *from = rpc_message_new(&arena, kinds_directory_user.type);
         char *field = arena_text(&arena, span_text(rows[i].field));
         struct object_error error;
         from->address = from->feature_group_template = field;

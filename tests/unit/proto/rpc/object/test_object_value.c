@@ -5,6 +5,7 @@
 #include "base/util/utf8.h"
 #include "proto/rpc/object/kinds_directory.h"
 #include "proto/rpc/object/object_value.h"
+#include "proto/rpc/rpc_message.h"
 
 static void text_in_and_out(void **state)
 {
@@ -23,7 +24,7 @@ static void text_in_and_out(void **state)
     };
     for (size_t i = 0; i < COUNT_OF(rows); i++) {
         CLEANUP(arena_done) struct arena arena = {0};
-        void *user = object_value_new(kinds_directory_user.type, &arena);
+        void *user = rpc_message_new(&arena, kinds_directory_user.type);
         struct object_error error;
         assert_int_equal(
             object_value_parse(user, rows[i].field, span_text(rows[i].text), &arena, &error),
@@ -41,7 +42,7 @@ static void appending_leaves_a_clone_alone(void **state)
     (void)state;
     CLEANUP(arena_done) struct arena arena = {0};
     struct object_error error;
-    void *user = object_value_new(kinds_directory_app_user.type, &arena);
+    void *user = rpc_message_new(&arena, kinds_directory_app_user.type);
     assert_true(object_value_parse(user, "roles", SPAN("a"), &arena, &error));
     void *clone = object_value_clone(user, &arena);
     assert_true(object_value_equal(user, clone, "roles"));
