@@ -4,9 +4,13 @@
 #include <stdio.h>
 
 #include "admin/admin_server.h"
+#include "admin/system/admin_status.h"
+#include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "cluster/cluster.h"
+#include "cluster/services/config/cluster_settings.h"
+#include "cluster/services/config/node_config.h"
 #include "node/admin_hub.h"
 #include "node/auth/auth_penalty.h"
 #include "node/auth/auth_service.h"
@@ -220,4 +224,27 @@ struct admin_hooks node_hooks_make(struct presence_node *node)
                                 .ldap = node_ldap,
                                 .throttles = node_throttles,
                                 .login = node_login};
+}
+
+void node_hooks_look(struct cluster_report *report, void *arg)
+{
+    struct presence_node *node = arg;
+    node_rejoin_look(&node->rejoin, node->config->data_dir,
+                     cluster_damage_of_others(node->cluster));
+    report->up_seconds = (monoclock_ms() - node->started_ms) / 1000;
+    report->is_serving = node_phase_of(node) == NODE_SERVING;
+    report->stall_ms = atomic_cell_get(&node->stall_ms);
+    node_config_console_url(node->config, report->console_url, sizeof(report->console_url));
+    admin_status_look(&node->hooks, node->replica, report);
+}
+
+void node_hooks_read_limits(struct cluster_limits *ret_limits, void *arg)
+{
+    const struct presence_node *node = arg;
+    struct cluster_settings settings;
+    cluster_settings_get(&settings, replica_view(node->replica));
+    *ret_limits = (struct cluster_limits){.copy_rate = settings.copy_rate,
+                                          .log_retention_ms = settings.log_retention_ms};
+    (void)snprintf(ret_limits->leader_site, sizeof(ret_limits->leader_site), "%s",
+                   settings.leader_site);
 }

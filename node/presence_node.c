@@ -6,7 +6,6 @@
 
 #include "admin/admin_server.h"
 #include "admin/core/admin_hooks.h"
-#include "admin/system/admin_status.h"
 #include "base/event/atomic_cell.h"
 #include "base/event/loop.h"
 #include "base/event/pool.h"
@@ -16,7 +15,6 @@
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "cluster/cluster.h"
-#include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/login/login_event.h"
 #include "node/auth/auth_service.h"
@@ -325,29 +323,6 @@ static void node_want_state(uint64_t index, uint64_t from, void *arg)
         cluster_want_state(node->cluster, index, from);
 }
 
-static void node_look(struct cluster_report *report, void *arg)
-{
-    struct presence_node *node = arg;
-    node_rejoin_look(&node->rejoin, node->config->data_dir,
-                     cluster_damage_of_others(node->cluster));
-    report->up_seconds = (monoclock_ms() - node->started_ms) / 1000;
-    report->is_serving = node_phase_of(node) == NODE_SERVING;
-    report->stall_ms = atomic_cell_get(&node->stall_ms);
-    node_config_console_url(node->config, report->console_url, sizeof(report->console_url));
-    admin_status_look(&node->hooks, node->replica, report);
-}
-
-static void node_read_limits(struct cluster_limits *ret_limits, void *arg)
-{
-    const struct presence_node *node = arg;
-    struct cluster_settings settings;
-    cluster_settings_get(&settings, replica_view(node->replica));
-    *ret_limits = (struct cluster_limits){.copy_rate = settings.copy_rate,
-                                          .log_retention_ms = settings.log_retention_ms};
-    (void)snprintf(ret_limits->leader_site, sizeof(ret_limits->leader_site), "%s",
-                   settings.leader_site);
-}
-
 static void node_replica_failed(int rc, const char *why, void *arg)
 {
     const struct presence_node *node = arg;
@@ -363,8 +338,8 @@ static void node_log_lost(const char *why, void *arg)
 static int node_open_replica(struct presence_node *node, struct strbuf *why)
 {
     uint64_t node_id = 0;
-    const struct node_cluster_events links = {.look = node_look,
-                                              .read_limits = node_read_limits,
+    const struct node_cluster_events links = {.look = node_hooks_look,
+                                              .read_limits = node_hooks_read_limits,
                                               .replaced = node_log_lost,
                                               .closed = node_cluster_gone,
                                               .arg = node};

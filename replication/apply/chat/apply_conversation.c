@@ -5,6 +5,7 @@
 #include "proto/archive/stored_payload.h"
 #include "replication/apply/apply.h"
 #include "replication/apply/user/apply_item.h"
+#include "replication/raft/level.h"
 #include "replication/raft/level_past.h"
 #include "replication/read/read_archive_id.h"
 #include "replication/read/read_compliance.h"
@@ -201,7 +202,7 @@ bool apply_conversation_prepare(struct apply *a, struct span user, const Store__
         return true;
     if (is_position && !conversation_advances(a, user, step))
         return false;
-    if (apply_has_level(a, LEVEL_PEP_RENAMES)) {
+    if (apply_has_level(a, LEVEL_ADDRESS_SWAPS)) {
         conversation_free_id(a, user, node, with, number);
         return true;
     }

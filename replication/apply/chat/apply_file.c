@@ -112,7 +112,7 @@ static bool file_is_outdated(struct apply *a, const Store__UploadRow *row)
 {
     uint32_t keep_days = 0, archive_days = 0;
 
-    if (!read_upload_is_own(row) || !apply_has_level(a, LEVEL_SAFE_DEFAULTS))
+    if (!read_upload_is_own(row) || !apply_has_level(a, LEVEL_PEER_EXPIRY))
         return false;
     (void)apply_checked(a, read_grace_days(a->view, "upload.keep_days", &keep_days));
     (void)apply_checked(a, read_grace_days(a->view, "archive.days", &archive_days));

@@ -3,6 +3,7 @@
 
 #include "base/util/cleanup.h"
 #include "base/util/cursor.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/apply/apply.h"
 #include "replication/apply/apply_event.h"
 #include "replication/apply/apply_object.h"
@@ -101,7 +102,7 @@ static void manager_report_key(struct apply *a, struct span user, struct span ma
 
 bool apply_manager_has_index(struct apply *a)
 {
-    return apply_has_level(a, LEVEL_PEP_RENAMES);
+    return apply_has_level(a, LEVEL_MANAGERS);
 }
 
 void apply_manager_link(struct apply *a, struct span user, const Store__ObjectRow *entry,
@@ -174,9 +175,7 @@ struct span apply_manager_id(struct apply *a, struct span user)
 static void manager_add_key(struct apply *a, Store__ObjectRow *entry, uint32_t index,
                             struct span value)
 {
-    Store__ObjectKey *key = arena_zeroed(a->arena, sizeof(*key));
-
-    store__object_key__init(key);
+    Store__ObjectKey *key = RPC_MESSAGE_NEW(a->arena, store__object_key);
     key->index = index;
     key->value = apply_text(a, value);
     entry->keys[entry->n_keys++] = key;
