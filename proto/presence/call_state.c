@@ -41,8 +41,8 @@ struct presence_state *call_state_new(const struct presence_dialog *dialogs, siz
         for (size_t i = 0; i < count && fields.dialog_count < PRESENCE_DIALOG_MAX; i++)
             if ((dialogs[i].state == PRESENCE_DIALOG_TERMINATED) == is_ended)
                 ordered[fields.dialog_count++] = dialogs[i];
-    /* On nodes of earlier versions, tuples with equal IDs replace each other, so the ID names
-     * the call. It is a hash (FNV-1a), because a dialog ID is often the Call-ID. */
+    /* The tuple's ID names the call. It is a hash (FNV-1a), because a dialog ID is often the
+     * Call-ID. */
     if (count > 0)
         hash = fnv_32_add(hash, ordered[0].id);
     for (size_t i = sizeof(id) - 1; hash; hash >>= 4)

@@ -56,7 +56,6 @@ static bool wait_has_applied(struct wait *w, const cluster_status *status,
            wait_for(w, "presencectl cluster status", node->name, "it has not caught up");
 }
 
-/* A node of release 0.2 sets no restart_blocker. */
 static bool wait_is_settled(struct wait *w, const cluster_status *status)
 {
     char hint[WAIT_TEXT_SIZE] = "presencectl cluster status";
@@ -64,7 +63,7 @@ static bool wait_is_settled(struct wait *w, const cluster_status *status)
 
     for (size_t i = 0; i < status->n_nodes; i++)
         away = status->nodes[i]->is_away ? status->nodes[i] : away;
-    if (status->is_degraded || status->restart_blocker[0] || away)
+    if (status->is_degraded || status->restart_blocker[0])
         w->since_us = 0;
     if (status->is_degraded)
         return wait_for(w, hint, "", status->reason);
@@ -72,8 +71,6 @@ static bool wait_is_settled(struct wait *w, const cluster_status *status)
         (void)snprintf(hint, sizeof(hint), "presencectl node fallback %s", away->name);
     if (status->restart_blocker[0])
         return wait_for(w, hint, "", status->restart_blocker);
-    if (away)
-        return wait_for(w, hint, away->name, away->state);
     for (size_t i = 0; i < status->n_nodes; i++) {
         const node_status *node = status->nodes[i];
         if (!wait_has_applied(w, status, node))

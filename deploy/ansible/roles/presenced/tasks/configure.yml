@@ -29,7 +29,7 @@
     dest: "{{ presenced_prefix }}.yaml"
     content: |
       {{ presenced_header }}
-      {{ presenced_config | combine({'defer_upgrade': true} if presenced_defers | bool else {}) | to_nice_yaml(indent=2) }}
+      {{ presenced_config | combine({'defer_upgrade': true} if presenced_defer_upgrade | bool else {}) | to_nice_yaml(indent=2) }}
     mode: "0644"
     backup: "{{ not presenced_text.startswith(presenced_header) }}"
     validate: presenced --check-config %s

@@ -27,8 +27,6 @@ presenced_base_config:
     key: "{{ presenced_prefix }}{{ '.tls.pem' if presenced_cert_file else '.key' }}"
   listeners: "{{ {'admin': {'public': true}, 'sip': {'enabled': not presenced_secure | bool}} }}"
 presenced_config: "{{ presenced_base_config | combine(presenced_node, {'name': presenced_name}, recursive=true) }}"
-# Releases before 0.5.0 refuse the key.
-presenced_defers: "{{ presenced_defer_upgrade | bool and presenced_program.stdout.split()[-1].split('+')[0] is version('0.5.0', '>=') }}"
 presenced_is_witness: "{{ presenced_config.role | default('full') == 'witness' }}"
 
 # From the registered answer of `cluster status`; empty if the node gave none.

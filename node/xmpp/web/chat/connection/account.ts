@@ -68,13 +68,7 @@ export function loadAccount(): Account | undefined {
   const account = load<Account>("account") ?? load<Account>("account", localStorage);
   if (account?.marker && account.marker !== localStorage.getItem("marker"))
     return void sessionStorage.clear();
-  // Release 0.3 stored the user agent's ID apart.
-  return (
-    account && {
-      ...account,
-      id: account.id || (sessionStorage.getItem("user-agent") ?? crypto.randomUUID()),
-    }
-  );
+  return account;
 }
 
 export function forgetAccount(account: Account | undefined): void {

@@ -227,7 +227,7 @@ export async function leaveRoom(conversation: Conversation): Promise<void> {
   if (await refresh(jid)) throw new Refused(whyStaying(conversation));
 }
 
-/** An earlier release lets no owner or admin leave. */
+/** Another server may let no owner or admin leave its room. */
 export function whyStaying({ isTeam }: Conversation): string {
   return isTeam
     ? t(

@@ -79,7 +79,7 @@ function stepsOf({
       const address = conversation ?? addressOf(archivedMessage(result) ?? result);
       return { address, item: parseResult(result, address) };
     });
-    // An earlier release ignores both extensions.
+    // Another server ignores both extensions.
     if (isForMentions && found.some(({ item }) => !item.isMention))
       return { found: [], reached: -Infinity };
     [before, scan] = [first, Math.min(scan * 4, SCAN_MAX)];
