@@ -302,6 +302,8 @@ static Store__Result__Outcome object_apply_op(struct apply *a, const Store__Obje
         row.uuid = former->uuid;
     if (!object_fits(a, op, key, &row, refusal))
         return STORE__RESULT__OUTCOME__REFUSED;
+    if (op->kind == READ_OBJECT_USER)
+        apply_manager_keep_removed(a, former, &row);
     if (former)
         object_link(a, op->kind, key, former, false);
     object_link(a, op->kind, span_text(op->key), &row, true);

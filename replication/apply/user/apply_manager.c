@@ -15,7 +15,7 @@
 /* Fields of EndUser, which are also the numbers of their indexes. */
 enum { MANAGER_USER_ID = 1, MANAGER_FIELD = 19, MANAGER_LDAP_DIRECTORY = 30 };
 
-/* Indexes of a removed manager, which a report's entry has until its next change. */
+/* Indexes of a removed manager, which a report's entry has until it gets a manager. */
 enum { MANAGER_REMOVED_ACCOUNT = READ_OBJECT_USER_NAME + 1, MANAGER_REMOVED_ADDRESS };
 
 /* ---- The packed entry ------------------------------------------------------------------- */
@@ -182,7 +182,8 @@ static void manager_add_key(struct apply *a, Store__ObjectRow *entry, uint32_t i
 }
 
 /* Replaces the entry's keys of a removed manager, whose address may be empty. */
-static void manager_note_removed(struct apply *a, Store__ObjectRow *entry, struct span manager)
+static void manager_note_removed(struct apply *a, Store__ObjectRow *entry, struct span account,
+                                 struct span manager)
 {
     const Store__ObjectRow former = *entry;
 
@@ -194,8 +195,7 @@ static void manager_note_removed(struct apply *a, Store__ObjectRow *entry, struc
             entry->keys[entry->n_keys++] = former.keys[i];
     if (manager.size == 0)
         return;
-    manager_add_key(a, entry, MANAGER_REMOVED_ACCOUNT,
-                    span_text(apply_address_account(a, manager)));
+    manager_add_key(a, entry, MANAGER_REMOVED_ACCOUNT, account);
     manager_add_key(a, entry, MANAGER_REMOVED_ADDRESS, manager);
 }
 
@@ -221,7 +221,10 @@ static void manager_change_reports(struct apply *a, struct manager_change change
             continue; /* read error: the batch is abandoned */
         Store__ObjectRow entry = *former;
         manager_field_set(a, &entry, change.id);
-        manager_note_removed(a, &entry, change.restorable);
+        const struct span account = change.restorable.size > 0
+                                        ? span_text(apply_address_account(a, change.restorable))
+                                        : SPAN_NONE;
+        manager_note_removed(a, &entry, account, change.restorable);
         if (change.is_new_version)
             entry.version = a->index;
         apply_object_replace_user(a, user, former, &entry);
@@ -269,6 +272,16 @@ static char *manager_key_of(const Store__ObjectRow *entry, uint32_t index)
         if (entry->keys[i]->index == index)
             return entry->keys[i]->value;
     return NULL;
+}
+
+void apply_manager_keep_removed(struct apply *a, const Store__ObjectRow *former,
+                                Store__ObjectRow *entry)
+{
+    const char *account = manager_key_of(former, MANAGER_REMOVED_ACCOUNT);
+    const char *address = manager_key_of(former, MANAGER_REMOVED_ADDRESS);
+
+    if (account && address && manager_field_find(entry, MANAGER_FIELD).text.size == 0)
+        manager_note_removed(a, entry, span_text(account), span_text(address));
 }
 
 void apply_manager_restored(struct apply *a, struct span user)

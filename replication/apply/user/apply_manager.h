@@ -30,6 +30,11 @@ void apply_manager_renamed(struct apply *a, struct span from_id, struct span to_
  * that a job can go on to remove them, or be undone. */
 void apply_manager_removed(struct apply *a, struct span user, bool is_restorable);
 
+/* Call before a user's entry replaces the former one, which may be NULL. An entry without a
+ * manager still waits for the return of the removed one. */
+void apply_manager_keep_removed(struct apply *a, const Store__ObjectRow *former,
+                                Store__ObjectRow *entry);
+
 /* Call after an account has returned. Its reports get their manager back, and so does the user,
- * unless the report's entry was changed meanwhile. */
+ * unless the report has got another one meanwhile. */
 void apply_manager_restored(struct apply *a, struct span user);

@@ -156,6 +156,20 @@ def reports_follow_a_job_that_renames_their_manager():
 
 
 @case
+def a_changed_report_gets_a_restored_manager_back():
+    boss, one, two, other = hire("boss", "one", "two", "other")
+    for user in (one, two):
+        node().ctl("user", "update", user, "--manager", boss)
+    node().ctl("user", "remove", boss, "--yes")
+    node().ctl("user", "rename", one, one + "x")
+    node().ctl("user", "update", one + "x", "--title", "Engineer")
+    node().ctl("user", "update", two, "--manager", other)
+    node().ctl("deleted", "restore", "user", boss)
+    managed_by(boss, one + "x")
+    managed_by(other, two)
+
+
+@case
 def a_namesake_does_not_succeed_a_removed_manager():
     boss, one = hire("boss", "one")
     node().ctl("user", "update", one, "--manager", boss)
