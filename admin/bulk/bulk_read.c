@@ -22,6 +22,7 @@ struct bulk_read {
     enum bulk_read_state state;
     struct loop *loop;
     struct wheel_timer idle;
+    uint64_t used_ms;
     char id[2 * BULK_READ_ID_BYTES + 1];
     char caller[RPC_CALL_NAME_SIZE];
     char encoding[BULK_READ_ENCODING_SIZE];
@@ -49,6 +50,21 @@ static void bulk_read_expired(struct wheel_timer *timer, void *arg)
     bulk_read_end(arg);
 }
 
+/* A free slot, or else the caller's that was idle longest, because a reloaded page abandons its
+ * file. NULL if others have all slots. */
+static struct bulk_read *bulk_read_choose(struct bulk_read *slots, const char *caller)
+{
+    struct bulk_read *own = NULL;
+
+    for (struct bulk_read *r = slots; r < slots + BULK_READ_SLOTS; r++) {
+        if (r->state == BULK_READ_FREE)
+            return r;
+        if (strcmp(r->caller, caller) == 0 && (!own || r->used_ms < own->used_ms))
+            own = r;
+    }
+    return own;
+}
+
 /* These two fail the call and return NULL, or return the call's slot. */
 
 static struct bulk_read *bulk_read_begin(struct rpc_call *call,
@@ -56,11 +72,9 @@ static struct bulk_read *bulk_read_begin(struct rpc_call *call,
                                          struct bulk_read *slots)
 {
     const struct bulk_file_table *table = bulk_file_table_of(request->method);
-    struct bulk_read *r = slots;
+    struct bulk_read *r = bulk_read_choose(slots, call->caller.name);
     uint8_t random[BULK_READ_ID_BYTES];
 
-    while (r < slots + BULK_READ_SLOTS && r->state != BULK_READ_FREE)
-        r++;
     if (!table) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL,
                       "the method must be one that takes rows, such as InsertUsers");
@@ -71,12 +85,13 @@ static struct bulk_read *bulk_read_begin(struct rpc_call *call,
                       "the name of the encoding is too long");
         return NULL;
     }
-    if (r == slots + BULK_READ_SLOTS) {
+    if (!r) {
         rpc_call_fail(call, RPC_STATUS_RESOURCE_EXHAUSTED,
                       "try again; an abandoned file is dropped after a minute",
                       "this node already reads two files");
         return NULL;
     }
+    bulk_read_end(r);
     r->state = BULK_READ_RECEIVES;
     r->loop = services_context_of(call)->loop;
     r->idle = (struct wheel_timer){.expired = bulk_read_expired, .arg = r};
@@ -155,6 +170,7 @@ static void bulk_read_call(struct rpc_call *call, const Admin__BulkFileRequest *
     const bool continues = !refusal && !r->file.is_at_end;
     if (continues) {
         part.id = r->id;
+        r->used_ms = loop_now_ms(r->loop);
         loop_timer_after(r->loop, &r->idle, BULK_READ_IDLE_MS);
     }
     if (refusal)

@@ -228,8 +228,9 @@ static int table_decode(struct table_reader *t, struct span bytes)
 {
     const int rc = charset_to_utf8(bytes, t->encoding, &t->text, &t->error);
     if (rc < 0) {
-        strbuf_add_text(&t->error, "; save the file as CSV UTF-8, or name its encoding with "
-                                   "--encoding, such as CP1252");
+        strbuf_add_text(&t->error,
+                        "; save the file as CSV UTF-8, or name its encoding, such as CP1252 "
+                        "(in presencectl: --encoding)");
         return rc;
     }
     if (span_has_prefix(bytes, SPAN("\xef\xbb\xbf"))) /* for the later pieces */

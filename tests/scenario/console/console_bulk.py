@@ -83,8 +83,10 @@ def a_node_limits_the_files_that_it_reads():
     refused("the file is empty", b"")
     refused("no-such", encoding="no-such")
     refused("no such file", id="0" * 32)
-    first, second = (read(b"u\n" * 600, method="DeleteUsers", more=True).json()["id"] for _ in "12")
-    refused("already reads two files")
+    abandoned, first, second = (
+        read(b"u\n" * 600, method="DeleteUsers", more=True).json()["id"] for _ in range(3)
+    )
+    refused("no such file", id=abandoned)
     part = read(id=first).json()
     expect(part["id"] == first and part["rows"][0]["line"] == 1, "600 rows need several parts")
     refused("last piece was sent before", id=first)
