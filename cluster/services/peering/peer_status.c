@@ -193,9 +193,17 @@ void peer_status_check(struct check_report *c)
     cluster_settings_get(&settings, view);
     status_check_listeners(c, view, &arena);
     peer_mesh_check(c);
-    for (size_t i = 0; i < all.count; i++)
-        status_check_peer(c, peer_status_of(view, all.rows[i], &arena),
-                          settings.peering_queue_max);
+    for (size_t i = 0; i < all.count; i++) {
+        const Admin__Peer *peer = peer_status_of(view, all.rows[i], &arena);
+        status_check_peer(c, peer, settings.peering_queue_max);
+        /* A peer at the floor reports its walls, also if it has none. */
+        if (strcmp(peer->state, "up") == 0 && !all.rows[i]->walls_digest)
+            check_report_add(c, "peers.version", CHECK_REPORT_WARN,
+                             "upgrade all nodes there, and finish the upgrade",
+                             "peer %s runs a release that this one does not support, or "
+                             "has not finished its upgrade; it may refuse items",
+                             peer->name);
+    }
     const Admin__DuplicateList *list =
         peer_status_duplicates(view, SPAN(""), STATUS_DUPLICATES_NAMED, &arena);
     for (size_t i = 0; i < list->n_duplicates; i++)
