@@ -51,6 +51,8 @@ static size_t node_checks(struct admin_hooks_check *rows, size_t max, void *arg)
         (void)snprintf(rows[0].text, sizeof(rows[0].text), "%s", node->rejoin.hint);
         return 1;
     }
+    if (status.health.reason == IMPAIRMENT_OLD_LEVEL) /* which is reported with its remedy */
+        return 0;
     CLEANUP(cluster_nodes_release)
     struct cluster_nodes *nodes = phase == NODE_WAITING ? cluster_nodes(node->cluster) : NULL;
     const bool is_member = status.last_index > 0 || (nodes && nodes->is_joined);

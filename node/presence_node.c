@@ -132,8 +132,7 @@ static void node_try_serving(void *arg)
         return;
     }
     const bool has_floor = read_node_has_level(replica_view(node->replica), LEVEL_FLOOR);
-    /* Without a quorum, the level may be low only because this node's NodeUp is missing. */
-    replica_status_impair(node->replica, IMPAIRMENT_OLD_LEVEL, !has_floor && status.is_ready);
+    replica_status_impair(node->replica, IMPAIRMENT_OLD_LEVEL, !has_floor);
     if (!has_floor)
         return;
     atomic_cell_set(&node->phase, NODE_OPENING);

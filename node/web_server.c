@@ -23,7 +23,9 @@
 #include "node/web/uds/uds_routes.h"
 #include "node/web/webhook/webhook_routes.h"
 #include "node/web_listener.h"
+#include "replication/raft/level.h"
 #include "replication/read/read.h"
+#include "replication/read/read_node.h"
 #include "replication/replica.h"
 
 enum {
@@ -115,6 +117,8 @@ static const char *web_unavailable(void *arg)
     const bool is_alone =
         status.leader_id == 0 && monoclock_ms() - thread->opened_ms > WEB_LEADER_WAIT_MS;
     if (has_cluster && (status.is_ready || is_alone)) {
+        if (!read_node_has_level(replica_view(thread->context.replica), LEVEL_FLOOR))
+            return ADMISSION_UNAVAILABLE_TEXT;
         web_server_set_available(thread->server);
         return NULL;
     }

@@ -22,6 +22,10 @@ enum impairment {
 
 #define IMPAIRMENT_BIT(reason) (UINT32_C(1) << (reason))
 
+/* Begins the reported trouble of IMPAIRMENT_OLD_LEVEL. The members' names follow. */
+#define IMPAIRMENT_HELD_BACK_TEXT                                                              \
+    "it takes no clients, because the command level is held back by "
+
 /* The node's judgement of itself. */
 struct impairment_verdict {
     enum impairment reason;

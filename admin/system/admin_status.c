@@ -94,7 +94,7 @@ static void report_old_level(struct replica *replica, struct cluster_report *rep
 {
     CLEANUP(strbuf_done) struct strbuf text = {0};
 
-    strbuf_add_text(&text, "it takes no clients, because the command level is held back by ");
+    strbuf_add_text(&text, IMPAIRMENT_HELD_BACK_TEXT);
     if (read_node_name_lacking(replica_view(replica), LEVEL_FLOOR, &text) > 0)
         report_trouble(report, text.data, impairment_text(IMPAIRMENT_OLD_LEVEL)->hint);
     else
@@ -341,8 +341,8 @@ Admin__ClusterNote *admin_status_deferral(const struct services_context *service
     }
     if (text.size == 0)
         return NULL;
-    strbuf_add_text(
-        &text, ": every node can go back, and the features of the new command level are off");
+    strbuf_add_text(&text, ": every node can go back to the previous release, and the features "
+                           "of the new command level are off");
     Admin__ClusterNote *note = RPC_MESSAGE_NEW(arena, admin__cluster_note);
     note->text = arena_text(arena, strbuf_span(&text));
     note->hint = status_text(

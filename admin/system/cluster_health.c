@@ -306,12 +306,20 @@ static bool judge_address(const struct cluster_node *node, struct cluster_health
     return strcmp(word->hint, former.hint) != 0;
 }
 
+/* A node below the floor outranks the member that is down, because its hint has the remedy. */
+static int judge_rank(const struct cluster_node *node, const struct cluster_health_node *health)
+{
+    return judge_is_impaired(node) && node->report.impairment == IMPAIRMENT_OLD_LEVEL
+               ? CLUSTER_HEALTH_DOWN + 1
+               : (int)health->state;
+}
+
 static void judge_worst(const struct cluster_node *nodes, size_t count,
                         struct cluster_health *h)
 {
     size_t worst = 0;
     for (size_t i = 1; i < count; i++)
-        if (h->nodes[i].state > h->nodes[worst].state)
+        if (judge_rank(&nodes[i], &h->nodes[i]) > judge_rank(&nodes[worst], &h->nodes[worst]))
             worst = i;
     if (count == 0 || h->nodes[worst].state == CLUSTER_HEALTH_OK)
         return;

@@ -69,8 +69,13 @@ static struct rpc_call *sessions_answered(struct admin_hooks_ask *ask)
     struct rpc_call *call = own->call;
     if (ask->rc == 0)
         return call;
-    rpc_call_fail(call, rpc_status_of_err(ask->rc), "try again in a moment",
-                  "cannot query the node's workers: %s", err_name(ask->rc));
+    if (ask->rc == ERR_CLOSED)
+        rpc_call_fail(call, RPC_STATUS_UNAVAILABLE,
+                      "use another node; presencectl cluster status says why",
+                      "this node does not serve clients, so it knows no sessions");
+    else
+        rpc_call_fail(call, rpc_status_of_err(ask->rc), "try again in a moment",
+                      "cannot query the node's workers: %s", err_name(ask->rc));
     admin_hooks_ask_done(ask);
     free(own);
     return NULL;

@@ -21,7 +21,8 @@ static_assert((int)FAILOVER_ORDER_DRAIN == STORE__ORDER_KIND__ORDER_DRAIN, "the 
 
 static enum failover_health failover_driver_impaired(enum impairment reason)
 {
-    return reason == IMPAIRMENT_STALLED || reason == IMPAIRMENT_UNREACHABLE
+    return reason == IMPAIRMENT_STALLED || reason == IMPAIRMENT_UNREACHABLE ||
+                   reason == IMPAIRMENT_OLD_LEVEL
                ? FAILOVER_HEALTH_SERVICE
                : FAILOVER_HEALTH_STORE;
 }

@@ -271,3 +271,6 @@ if __name__ == "__main__":
         sys.exit(main())
     except KeyboardInterrupt:
         sys.exit(130)
+    except BrokenPipeError:  # as in `--list | head`
+        sys.stdout = None
+        sys.exit(141)

@@ -16,6 +16,7 @@
 #include "base/util/cleanup.h"
 #include "presenced/admin/v1/admin.rpc.h"
 #include "proto/rpc/rpc_status.h"
+#include "replication/impairment.h"
 
 enum {
     ADDRESSES_MAX = 8,
@@ -157,6 +158,15 @@ static bool join_is_ready(const Admin__ClusterStatus *status, const Admin__NodeS
            (strcmp(self->vote, "voter") == 0 || (voters >= 3 && voters % 2 == 1));
 }
 
+/* Says so if the node is below the floor (level.h), where waiting does not help. */
+static bool node_report_held_back(const Admin__NodeStatus *self)
+{
+    if (!self || !span_has_prefix(span_text(self->reason), SPAN(IMPAIRMENT_HELD_BACK_TEXT)))
+        return false;
+    cli_output_error(self->hint, "%s: %s", self->name, self->reason);
+    return true;
+}
+
 static void join_describe(const Admin__ClusterStatus *status, const Admin__NodeStatus *self,
                           char line[400])
 {
@@ -191,6 +201,8 @@ int cli_node_wait_until_joined(struct cli_command *command)
             }
             return CLI_EXIT_OK;
         }
+        if (node_report_held_back(self))
+            return CLI_EXIT_DEGRADED;
         if (self && self->snapshot && self->snapshot->received != progress.received) {
             progress.received =
                 self->snapshot->received; /* the line may be the same for long */
@@ -348,7 +360,12 @@ static int cli_node_take_over(struct cli_command *command)
     request.name = UNCONST(name);
     request.is_off = true;
     Admin__TakeOverNodeResponse *answer = CLI_CALL(command, NodeService_TakeOver, &request);
-    if (answer && !cli_command_print(command, answer))
+    if (!answer)
+        return command->exit_code;
+    const Admin__ClusterStatus *status = cli_cluster_ask(command);
+    if (status && node_report_held_back(join_self(status)))
+        return CLI_EXIT_DEGRADED;
+    if (!cli_command_print(command, answer))
         (void)printf("%s has full service; new data has one copy until %s runs, and has "
                      "joined again by itself\n",
                      answer->node_name, name);

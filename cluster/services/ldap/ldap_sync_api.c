@@ -102,7 +102,7 @@ void ldap_sync_api_sync(struct rpc_call *call, const Admin__LdapSyncRequest *req
     }
     if (!request->dry_run &&
         ldap_migration_is_due(ldap_sync_state(view, directory, &call->arena))) {
-        rpc_call_fail(call, RPC_STATUS_UNAVAILABLE,
+        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,
                       "presencectl job list shows the job migrate-groups; retry after it",
                       "the shared groups of %s are not migrated yet", directory->name);
         return;

@@ -6,6 +6,7 @@
 #include "replication/apply/apply.h"
 #include "replication/apply/apply_time.h"
 #include "replication/apply/user/apply_address.h"
+#include "replication/raft/level.h"
 #include "replication/raft/level_past.h"
 #include "replication/read/read_compliance.h"
 #include "replication/read/read_expiry.h"

@@ -21,6 +21,7 @@ from release.released import PREVIOUS, RELEASES, released_build
 from release.stored_site import (LIMIT_S, SAVED_S, applied_index, cluster_at, contents, log_in,
                                  passphrase_options, read_archive, set_clocks, unpack)
 from server import ROOT, Server
+from telephony.provisioning import web_session
 from wire import CLIENT
 
 DEFER = "defer_upgrade: true\n"
@@ -75,6 +76,10 @@ def expect_held_back(node, *members):
     reason = "it takes no clients, because the command level is held back by"
     wait_for(reason, lambda: named_after(reason, json.dumps(node.status())) == members, LIMIT_S)
     expect(not node.serves() and not node.answers(), node.name, "takes clients")
+    with web_session(node) as session:
+        answer = session.get(f"https://{node.address}:8443/cucm-uds/servers", timeout=LIMIT_S)
+    expect(answer.status_code == 503, node.name, "serves UDS", answer.text)
+    expect(reason in node.status()["reason"], node.status())
     refused = node.ctl("team", "join", "night", "alice", may_fail=True)
     expect(named_after("not upgraded yet:", refused.stderr) == members, refused)
     expect(node.ctl("cluster", "wait", "--timeout", 1, may_fail=True).returncode != 0)
