@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/bulk/bulk_read.h"
 
+#include "base/event/loop.h"
 #include "base/sys/entropy.h"
 #include "base/util/hex.h"
 #include "base/util/mem.h"

@@ -24,6 +24,7 @@
 #include "proto/xmpp/muc/muc_presence.h"
 #include "replication/apply/refusal.h"
 #include "replication/raft/command.h"
+#include "replication/read/read.h"
 
 /* ---- Errors ------------------------------------------------------------------------------ */
 
