@@ -12,6 +12,7 @@ import json
 import pathlib
 import re
 import shutil
+import subprocess
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "support"))
@@ -86,7 +87,9 @@ def expect_held_back(node, *members):
     backup = (node.folder / "held.backup", *passphrase_options(node))
     written = node.ctl("cluster", "backup", *backup, may_fail=True)  # it warns of a lost member
     expect("1 uploaded files" in written.stdout, written)
-    expect("verified" in node.ctl("cluster", "verify", *backup, may_fail=True).stdout)
+    # Not by ctl(): it starts presenced, whose jemalloc hangs under the node's libfaketime.
+    verify = (node.build / "presencectl", "cluster", "verify", *backup)
+    expect(b"verified" in subprocess.run(verify, capture_output=True, timeout=LIMIT_S).stdout)
 
 
 def check_directories(files, facts):
