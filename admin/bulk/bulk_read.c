@@ -24,7 +24,7 @@ struct bulk_read {
     struct loop *loop;
     struct wheel_timer idle;
     uint64_t used_ms;
-    char id[2 * BULK_READ_ID_BYTES + 1];
+    char id[(2 * BULK_READ_ID_BYTES) + 1];
     char caller[RPC_CALL_NAME_SIZE];
     char encoding[BULK_READ_ENCODING_SIZE];
     const struct bulk_file_table *table;

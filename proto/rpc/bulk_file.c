@@ -141,10 +141,11 @@ static bool bulk_file_has_vcards(struct bulk_file *f, FILE *file, const char *en
     if (!bulk_file_open_as(f, &bulk_file_vcards, file, encoding))
         return false;
     int rc = 1;
-    for (size_t i = 0; !reader->header_line && i < 10 && rc != 0; i++)
-        if ((rc = table_reader_next(reader)) > 0 &&
-            span_has_prefix(reader->cells[info], SPAN("BEGIN:VCARD")))
+    for (size_t i = 0; !reader->header_line && i < 10 && rc != 0; i++) {
+        rc = table_reader_next(reader);
+        if (rc > 0 && span_has_prefix(reader->cells[info], SPAN("BEGIN:VCARD")))
             return true;
+    }
     return reader->header_line > 0;
 }
 
@@ -267,7 +268,7 @@ static bool bulk_file_has_space(const struct bulk_file *f)
     const size_t cells = (f->n_rows + 1) * (f->n_columns + 2);
     return f->n_rows < BULK_FILE_ROWS && f->size < BULK_FILE_BYTES &&
            cells * BULK_FILE_UNPACKED_CELL <
-               f->size * (RPC_MESSAGE_GROWTH_MAX - 1) + RPC_MESSAGE_GROWTH_BASE * 3 / 4;
+               (f->size * (RPC_MESSAGE_GROWTH_MAX - 1)) + (RPC_MESSAGE_GROWTH_BASE * 3 / 4);
 }
 
 bool bulk_file_read_part(struct bulk_file *f, size_t rows_max)

@@ -42,7 +42,7 @@ struct groups_step {
 };
 
 static void groups_note_for_audit(struct groups_step *step, struct strbuf *list,
-                                  const char *name, char *address)
+                                  const char *name, const char *address)
 {
     const struct ldap_links_team *team = ldap_links_by_name(step->sync, name);
 

@@ -21,19 +21,6 @@
 #include "proto/rpc/rpc_message.h"
 #include "replication/apply/user/apply_team.h"
 
-Admin__LdapSyncState *ldap_sync_state(const struct statedb_view *view,
-                                      const Admin__LdapDirectory *directory,
-                                      struct arena *arena)
-{
-    Admin__LdapSyncState *state = NULL;
-    if (OBJECT_READ(view, kinds_ldap_sync_state, span_text(directory->uuid), arena, &state) ==
-        1)
-        return state;
-    state = rpc_message_new(arena, kinds_ldap_sync_state.type);
-    state->name = directory->uuid;
-    return state;
-}
-
 /* ---- Reading -------------------------------------------------------------------------- */
 
 static void sync_free(struct message *message)

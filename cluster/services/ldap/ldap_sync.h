@@ -12,14 +12,10 @@
 #include "cluster/services/ldap/ldap_fetch.h"
 #include "cluster/services/ldap/ldap_lookup.h"
 #include "cluster/services/ldap/ldap_loss.h"
+#include "cluster/services/ldap/ldap_sync_state.h"
 #include "cluster/services/object/audit_row.h"
 
 extern const struct job_type ldap_sync_type;
-
-/* The stored state of a directory, or a new one. Any thread. */
-Admin__LdapSyncState *ldap_sync_state(const struct statedb_view *view,
-                                      const Admin__LdapDirectory *directory,
-                                      struct arena *arena);
 
 /* ---- Shared by the phases ------------------------------------------------------------- */
 

@@ -31,7 +31,8 @@ static void wall_add_to_row(struct apply *a, enum keyspace_wall tag, const char 
     apply_put_bytes(a, KEYSPACE_CLUSTER, strbuf_span(&value));
 }
 
-static struct read_wall_sides wall_one_side(const Store__WallSlot *slot, int side)
+static struct read_wall_sides wall_one_side(const Store__WallSlot *slot,
+                                            enum read_wall_side side)
 {
     struct read_wall_sides sides = {0};
 
@@ -61,13 +62,14 @@ static void wall_derive(struct apply *a, Store__WallTableRow *table, Store__Wall
     for (size_t i = 0; i < table->n_slots; i++) {
         const Store__WallSlot *slot = table->slots[i];
         const Store__Wall *wall = slot->wall;
-        wall_add_to_row(a, KEYSPACE_WALL_TEAM, wall->team, wall_one_side(slot, 0), NULL);
+        wall_add_to_row(a, KEYSPACE_WALL_TEAM, wall->team, wall_one_side(slot, READ_WALL_FIRST),
+                        NULL);
         if (wall->other_team[0])
-            wall_add_to_row(a, KEYSPACE_WALL_TEAM, wall->other_team, wall_one_side(slot, 1),
-                            NULL);
+            wall_add_to_row(a, KEYSPACE_WALL_TEAM, wall->other_team,
+                            wall_one_side(slot, READ_WALL_SECOND), NULL);
         for (size_t k = 0; k < wall->n_domains; k++)
-            wall_add_to_row(a, KEYSPACE_WALL_DOMAIN, wall->domains[k], wall_one_side(slot, 1),
-                            NULL);
+            wall_add_to_row(a, KEYSPACE_WALL_DOMAIN, wall->domains[k],
+                            wall_one_side(slot, READ_WALL_SECOND), NULL);
         head->has_domains |= wall->n_domains > 0;
     }
     table->n_aliases = 0;

@@ -25,6 +25,14 @@ struct manager_field {
     struct span before, text, after;
 };
 
+/* A number, or the size of the bytes that follow. */
+static uint64_t manager_read_value(struct cursor *c, uint64_t wire_type)
+{
+    if (wire_type == PROTOBUF_C_WIRE_TYPE_64BIT)
+        return cursor_u64be(c);
+    return wire_type == PROTOBUF_C_WIRE_TYPE_32BIT ? cursor_u32be(c) : cursor_varint(c);
+}
+
 /* An absent field has an empty text, at the place where it belongs. */
 static struct manager_field manager_field_find(const Store__ObjectRow *entry, uint32_t number)
 {
@@ -35,9 +43,7 @@ static struct manager_field manager_field_find(const Store__ObjectRow *entry, ui
 
     for (; at < data.size; at = data.size - cursor_left(&c)) {
         const uint64_t tag = cursor_varint(&c), type = tag & 7;
-        const uint64_t value = type == PROTOBUF_C_WIRE_TYPE_64BIT   ? cursor_u64be(&c)
-                               : type == PROTOBUF_C_WIRE_TYPE_32BIT ? cursor_u32be(&c)
-                                                                    : cursor_varint(&c);
+        const uint64_t value = manager_read_value(&c, type);
         const size_t size = type == PROTOBUF_C_WIRE_TYPE_LENGTH_PREFIXED ? value : 0;
         const uint8_t *text = cursor_take(&c, size);
         if (c.is_short || tag >> 3 > number)

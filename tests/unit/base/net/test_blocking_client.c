@@ -21,6 +21,8 @@ static int bind_target(struct blocking_client_target *ret_target)
     socklen_t size = sizeof(at);
     const int fd = socket(AF_INET, SOCK_STREAM, 0);
 
+    if (fd < 0)
+        abort();
     assert_int_equal(bind(fd, (struct sockaddr *)&at, size), 0);
     assert_int_equal(getsockname(fd, (struct sockaddr *)&at, &size), 0);
     *ret_target = (struct blocking_client_target){
