@@ -72,8 +72,9 @@ OLD_FORMS = [
     (r"(?:strcmp\(|span_is\(span_text\()[\w>-]*result->reason", "use refusal_of()", ()),
     (r"\bkeyspace_cluster\([^;,]*,[^;,]*,\s*'", "name the tag in keyspace_tag.h", ()),
     (r"_(?:has|lacks|require)_level\([^;,]*,\s*\d", "name the level in level.h", ()),
-    (r"\b(\w+) =\s+arena_zeroed\([^;]*\);\s*\w+__init\(\1\)", "use RPC_MESSAGE_NEW()", ("tests/",)),
-    (r"(?i)0x100000001b3|1099511628211|16777619", "use fnv.h", ("base/util/fnv.c",)),
+    (r"arena_zeroed\([^;]*sizeof\(\*(\w+)\)\);\s*\w+__init\(\1\)", "use RPC_MESSAGE_NEW()",
+     ("tests/",)),
+    (r"0x100000001[bB]3|1099511628211|16777619", "use fnv.h", ("base/util/fnv.c",)),
     # These must not allocate, or keep their command or its result.
     (r"\breplica_propose\(", "use commit_send()",
      ("replication/", "tests/", "cluster/services/core/services_propose.c",
@@ -323,11 +324,11 @@ def check_libraries():
 def check_levels():
     """Only the store and the changes of membership know the levels of earlier releases."""
     past = re.findall(r"LEVEL_\w+(?= =)", (ROOT / "replication/raft/level_past.h").read_text())
-    pattern = "|".join([r"level_past\.h", *(rf"\b{n}\b" for n in past)])
     for path in files(".c", ".h"):
         if not name(path).startswith(("replication/", "cluster/ha/", "cluster/join/", "tests/")):
-            for line, found in hits(path, pattern, path.read_text()):
-                yield f"{name(path)}:{line}: {found.group()}: this code never runs below the floor"
+            for line, found in hits(path, r"level_past\.h|LEVEL_\w+", path.read_text()):
+                if found.group() in ("level_past.h", *past):
+                    yield f"{name(path)}:{line}: {found.group()} belongs to the store"
 
 
 def check_tree():
