@@ -12,6 +12,7 @@
 #include "cluster/services/object/object_store.h"
 #include "proto/rpc/check_family.h"
 #include "proto/rpc/object/kinds_ldap.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/replica.h"
 
 enum {
@@ -148,8 +149,8 @@ Admin__CheckProblems check_monitor_problems(struct services_context *services,
             m->due_ms[n] = 0;
         if (last->at_ms == 0)
             continue;
-        Admin__CheckAge *age = all.ages[all.n_ages++] = arena_zeroed(arena, sizeof(*age));
-        admin__check_age__init(age);
+        Admin__CheckAge *age = all.ages[all.n_ages++] =
+            RPC_MESSAGE_NEW(arena, admin__check_age);
         age->family = UNCONST(check_family_at(n)->name);
         age->age_ms = now_ms - last->at_ms;
         for (size_t i = 0; i < last->count; i++)
