@@ -1,0 +1,54 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "replication/read/read_guest.h"
+
+#include "proto/auth/address.h"
+#include "replication/read/read_room.h"
+
+int read_guest(const struct statedb_view *view, struct span address, Store__UserRow **ret_row)
+{
+    READ_OWNED Store__UserRow *row = NULL;
+
+    if (!span_has_prefix(address, SPAN(READ_GUEST_PREFIX)))
+        return 0;
+    const int rc = read_user(view, address_bare_of(address), &row);
+    if (rc != 1 || !row->guest)
+        return MIN(rc, 0);
+    *ret_row = STEAL(row);
+    return 1;
+}
+
+bool read_guest_is(const struct statedb_view *view, struct span address)
+{
+    READ_OWNED Store__UserRow *row = NULL;
+
+    return read_guest(view, address, &row) != 0;
+}
+
+uint64_t read_guest_since(const struct statedb_view *view, struct span room, struct span guest)
+{
+    READ_OWNED Store__RoomMemberRow *member = NULL;
+
+    return read_room_member(view, room, address_bare_of(guest), &member) == 1
+               ? member->guest_since_us
+               : 0;
+}
+
+struct read_guests read_guests_open(const struct statedb_view *view, struct span after,
+                                    int *ret_rc)
+{
+    const struct span from = span_is_none(after) ? SPAN(READ_GUEST_PREFIX) : after;
+
+    return (struct read_guests){.users = read_users_open(view, from, SIZE_MAX, ret_rc)};
+}
+
+bool read_guests_next(struct read_guests *it)
+{
+    while (read_users_next(&it->users) &&
+           span_has_prefix(it->users.user, SPAN(READ_GUEST_PREFIX))) {
+        it->address = it->users.user;
+        it->row = it->users.row;
+        if (it->row->guest)
+            return true;
+    }
+    return false;
+}
