@@ -50,11 +50,12 @@ static bool password_refer_by_ils(struct auth_check *check)
     return true;
 }
 
-/* What the policy says of a user's own or directory password. The rules for all accounts have
- * been applied before. */
+/* What the policy says of a user's own or directory password. */
 static enum login_reason password_policy(const struct auth_check *check, const char *account)
 {
-    const struct credential_policy_use use = {CREDENTIAL_PASSWORD, .account = account};
+    struct credential_policy_use use = auth_service_use(check);
+
+    use.account = account;
     return check->request.method == AUTH_PASSWORD
                ? credential_policy_check(replica_view(check->service->shared->replica), use)
                      .reason
@@ -64,9 +65,15 @@ static enum login_reason password_policy(const struct auth_check *check, const c
 /* The text is the same for all names, so it does not reveal the recovery accounts. */
 static const char *password_failure_text(const struct auth_check *check)
 {
-    return password_policy(check, "")
-               ? "The user name or password is wrong, or the account must use single sign-on"
-               : "The user name or password is wrong";
+    switch (password_policy(check, "")) {
+    case LOGIN_REASON_SSO_ONLY:
+        return "The user name or password is wrong, or the account must use single sign-on";
+    case LOGIN_REASON_NOT_ALLOWED:
+        return "The user name or password is wrong, or the account has no password from "
+               "outside";
+    default:
+        return "The user name or password is wrong";
+    }
 }
 
 static void password_finish(struct auth_check *check, bool is_right)

@@ -212,16 +212,25 @@ static struct auth_check *auth_check_new(struct auth_service *s,
     return check;
 }
 
+struct credential_policy_use auth_service_use(const struct auth_check *check)
+{
+    const struct auth_request *request = &check->request;
+
+    return (struct credential_policy_use){
+        .kind = CREDENTIAL_PASSWORD,
+        .place = request->xmpp_peer        ? CREDENTIAL_AT_CHAT
+                 : request->is_oauth_login ? CREDENTIAL_AT_OAUTH_LOGIN
+                                           : CREDENTIAL_AT_SERVICE,
+        .peer = request->xmpp_peer || request->peer ? &check->peer : NULL};
+}
+
 /* Why the request is forbidden for every account, or NULL. The secret is not checked, so the
  * refusal reveals nothing about it. */
-static const char *auth_general_refusal(const struct auth_service *service,
-                                        const struct auth_request *request)
+static const char *auth_general_refusal(const struct auth_check *check)
 {
-    struct credential_policy_use use = {
-        .place = request->is_oauth_login ? CREDENTIAL_AT_OAUTH_LOGIN : CREDENTIAL_AT_SERVICE,
-        .peer = request->xmpp_peer ? request->xmpp_peer : request->peer};
-    if (request->xmpp_peer)
-        use.place = CREDENTIAL_AT_CHAT;
+    const struct auth_request *request = &check->request;
+    struct credential_policy_use use = auth_service_use(check);
+
     if (request->method == AUTH_PASSWORD)
         use.kind = device_secret_has_prefix(request->secret) ? CREDENTIAL_DEVICE_PASSWORD
                                                              : CREDENTIAL_PASSWORD;
@@ -231,7 +240,7 @@ static const char *auth_general_refusal(const struct auth_service *service,
         use.kind = CREDENTIAL_APPLICATION;
     else
         return NULL;
-    return credential_policy_check(replica_view(service->shared->replica), use).text;
+    return credential_policy_check(replica_view(check->service->shared->replica), use).text;
 }
 
 struct auth_check *auth_service_check(struct auth_service *service,
@@ -240,7 +249,7 @@ struct auth_check *auth_service_check(struct auth_service *service,
 {
     struct auth_check *check = auth_check_new(service, request, done, arg);
     const bool is_token = request->method == AUTH_BEARER || request->method == AUTH_ONE_TIME;
-    const char *forbidden = auth_general_refusal(service, request);
+    const char *forbidden = auth_general_refusal(check);
     check->request.name = arena_copy(&check->arena, span_first(request->name, AUTH_NAME_MAX));
     if (!is_token && request->name.size && (forbidden || request->secret.size == 0))
         (void)auth_password_find_account(check); /* for the event */

@@ -5,6 +5,7 @@
 #include "base/event/mailbox.h"
 #include "base/event/wheel.h"
 #include "base/util/hashmap.h"
+#include "cluster/services/credential/credential_policy.h"
 #include "cluster/services/directory/directory_home.h"
 #include "node/auth/auth_token.h"
 #include "proto/auth/plain_cache.h"
@@ -56,6 +57,9 @@ struct auth_check {
     bool is_pinned;           /* a queued callback points to it, so cancelling cannot free it */
     struct auth_result result;
 };
+
+/* The request as a use of a password by any account. */
+struct credential_policy_use auth_service_use(const struct auth_check *check);
 
 /* Ends a check; its callback runs after the current one. An accepted account is still refused
  * if it is disabled. verdict and text are for the client, and reason for the administrator. */

@@ -291,8 +291,8 @@ static void outbound_add_addressee(struct outbound_filling *f, const Store__Peer
     f->frame->addressees[f->frame->n_addressees++] = to;
 }
 
-/* Adds the room's avatar, and whether it archives. The state machine does not know the setting
- * archive.enabled. */
+/* Adds the room's avatar, its guests, and whether it archives. The state machine does not know
+ * the setting archive.enabled. */
 static void outbound_describe_room(const struct peering_context *c, Peering__RoomUpdate *update,
                                    struct arena *arena)
 {
@@ -303,6 +303,8 @@ static void outbound_describe_room(const struct peering_context *c, Peering__Roo
         return;
     Store__RoomRow room = *row;
     update->avatar_hash = arena_text(arena, span_text(read_room_avatar(row)));
+    update->guest_count = row->guest_count;
+    update->guest_index = read_room_admission_index(row);
     room.config = update->config ? update->config : row->config;
     update->is_archiving_inverted =
         read_room_archives(&room, !im_worker_settings(c->worker)->has_archive) ==

@@ -2,7 +2,7 @@
 /* Guests: local accounts that exist for the rooms to which a link has admitted them.
  *
  * The walls confine them. read_wall_separates() is true between a guest and everything but this
- * cluster's rooms and uploads. read_wall_room_access() excludes a guest from every room without
+ * cluster's server and rooms. read_wall_room_access() excludes a guest from every room without
  * its membership, and hides what is older than that.
  *
  * A guest's address begins with READ_GUEST_PREFIX and never changes, so no other address costs
@@ -20,6 +20,12 @@ int read_guest(const struct statedb_view *view, struct span address, Store__User
 
 /* The same without the row. True after a failed read. */
 bool read_guest_is(const struct statedb_view *view, struct span address);
+
+/* The end date counts at once, also before the leader has ended the access. */
+static inline bool read_guest_has_ended(const Store__Guest *guest, uint64_t now_us)
+{
+    return guest->ended_us || guest->until_us <= now_us;
+}
 
 /* When the guest was admitted to the room; 0 if it is no member, or after a failed read. */
 uint64_t read_guest_since(const struct statedb_view *view, struct span room, struct span guest);

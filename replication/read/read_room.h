@@ -8,6 +8,7 @@
 
 #include <stddef.h>
 
+#include "base/util/macros.h"
 #include "base/util/span.h"
 #include "presenced/store/v1/store.pb-c.h"
 #include "replication/read/read_cursor.h"
@@ -67,6 +68,17 @@ static inline bool read_room_relays_states(const Store__RoomRow *row, Store__Roo
 {
     return !read_room_hides(row, role) &&
            !read_room_hides(row, STORE__ROOM_ROLE__ROLE_PARTICIPANT);
+}
+
+/* The log index of the last admission of somebody who may not read what came before: a guest,
+ * an insider, or the other side of an exempt room. Of a mirror, it is the host's. 0: none. */
+static inline uint64_t read_room_admission_index(const Store__RoomRow *row)
+{
+    uint64_t last = MAX(row->guest_index, row->exemption ? row->exemption->id : 0);
+
+    for (size_t i = 0; i < row->n_crossings; i++)
+        last = MAX(last, row->crossings[i]->id);
+    return last;
 }
 
 /* Whether an archived message belongs in the history for a new occupant (XEP-0045, 7.2.13).

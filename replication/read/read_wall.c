@@ -13,7 +13,9 @@
 #include "proto/rpc/rpc_message.h"
 #include "replication/read/read.h"
 #include "replication/read/read_core.h"
+#include "replication/read/read_guest.h"
 #include "replication/read/read_peer.h"
+#include "replication/read/read_room.h"
 #include "replication/read/read_team.h"
 #include "replication/read/read_wall_leaver.h"
 #include "replication/read/routing.h"
@@ -283,12 +285,17 @@ static bool wall_look_up(const struct statedb_view *view, struct span bare,
 {
     CLEANUP(arena_done) struct arena arena = {0};
     CLEANUP(strbuf_done) struct strbuf labels = {0};
+    READ_OWNED Store__UserRow *guest = NULL;
 
+    if (read_guest(view, bare, &guest) == 1)
+        bare = span_text(guest->guest->sponsor);
     (void)wall_user_labels(view, bare, false, &labels);
     *ret_sides = read_wall_label_sides(view, strbuf_span(&labels));
     const struct read_wall_sides former = read_wall_leaver_sides(view, bare);
     read_wall_add_sides(ret_sides, &former);
-    if (labels.size > 0)
+    if (guest)
+        (void)wall_add_row(view, KEYSPACE_WALL_DOMAIN, SPAN(READ_WALL_ALL_DOMAINS), ret_sides);
+    if (guest || labels.size > 0)
         return true;
     const Store__WallHeadRow *head = read_wall_head(view, &arena);
     if (!head || !head->has_domains || !read_wall_is_outside(view, bare))
@@ -316,16 +323,20 @@ struct read_wall_sides read_wall_sides_of_new(const struct statedb_view *view,
                                               const Store__Wall *wall, struct span address)
 {
     CLEANUP(strbuf_done) struct strbuf labels = {0};
+    READ_OWNED Store__UserRow *guest = NULL;
     struct read_wall_sides sides = {0};
 
-    (void)read_wall_user_labels(view, address, &labels);
+    (void)read_guest(view, address, &guest);
+    (void)read_wall_user_labels(view, guest ? span_text(guest->guest->sponsor) : address,
+                                &labels);
     if (wall_has_label(strbuf_span(&labels), wall->team))
         read_wall_put_on(&sides, READ_WALL_NEW, READ_WALL_FIRST);
     if (wall->other_team[0] && wall_has_label(strbuf_span(&labels), wall->other_team))
         read_wall_put_on(&sides, READ_WALL_NEW, READ_WALL_SECOND);
-    if (wall->n_domains == 0 || !read_wall_is_outside(view, address))
+    if (wall->n_domains == 0 || (!guest && !read_wall_is_outside(view, address)))
         return sides;
-    for (struct span at = routing_domain(address); !span_is_none(at); at = wall_parent(at))
+    for (struct span at = guest ? SPAN(READ_WALL_ALL_DOMAINS) : routing_domain(address);
+         !span_is_none(at); at = wall_parent(at))
         for (size_t i = 0; i < wall->n_domains; i++)
             if (span_is(at, wall->domains[i]))
                 read_wall_put_on(&sides, READ_WALL_NEW, READ_WALL_SECOND);
@@ -411,8 +422,24 @@ struct read_wall_sides read_wall_sides(const struct statedb_view *view, struct s
                                   : (struct read_wall_sides){0};
 }
 
+/* Guests are in the default domain. Each room decides for itself (read_wall_room.h). */
+static bool wall_confines_guest(const struct statedb_view *view, struct span guest,
+                                struct span other)
+{
+    const struct span service = SPAN(READ_ROOM_SERVICE);
+
+    if (!read_guest_is(view, guest))
+        return false;
+    const struct span own = routing_domain(guest), domain = routing_domain(other);
+    return other.size > 0 && !span_equal(other, own) &&
+           !(span_has_prefix(domain, service) &&
+             span_equal(span_from(domain, service.size), own));
+}
+
 bool read_wall_separates(const struct statedb_view *view, struct span one, struct span other)
 {
+    if (wall_confines_guest(view, one, other) || wall_confines_guest(view, other, one))
+        return !span_equal(address_bare_of(one), address_bare_of(other));
     if (!read_wall_exists(view) || span_equal(address_bare_of(one), address_bare_of(other)))
         return false;
     const struct read_wall_sides first = wall_sides(view, address_bare_of(one));

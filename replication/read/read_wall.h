@@ -3,8 +3,8 @@
  *
  * Each wall has a number and two sides. A user is on the sides of the user's teams, and
  * of former ones (read_wall_leaver.h); a peer's user lists them in its directory entry. An
- * outside address is on the sides of its domain. Rooms and services are on no side, but see
- * read_wall_room.h.
+ * outside address is on the sides of its domain. A guest is on the sponsor's sides, and on
+ * those of all outside domains. Rooms and services are on no side, but see read_wall_room.h.
  *
  * The applier derives a row with the sides of each team and domain from the table. Views of the
  * committed state keep the sides of each address in the database's memo, until a row of the
@@ -72,7 +72,8 @@ bool read_wall_opposes_at(const struct read_wall_sides *one,
                           const struct read_wall_sides *other, unsigned number);
 
 /* Whether a wall forbids all contact between two addresses, bare or full. A user on both sides
- * of a wall reaches neither. */
+ * of a wall reaches neither. A guest reaches only the server and its rooms, also without walls.
+ */
 bool read_wall_separates(const struct statedb_view *view, struct span one, struct span other);
 
 bool read_wall_exists(const struct statedb_view *view);

@@ -8,6 +8,7 @@
 #include "proto/auth/address.h"
 #include "proto/auth/text_fold.h"
 #include "replication/read/read.h"
+#include "replication/read/read_guest.h"
 #include "replication/read/read_identity.h"
 #include "replication/read/read_peer.h"
 #include "replication/read/read_room.h"
@@ -269,6 +270,9 @@ static uint64_t wall_room_member_since(const struct read_wall_room *room, struct
     return crossing->since_us;
 }
 
+static const struct read_wall_access wall_room_closed = {WALL_ROOM_ALWAYS_EXCLUDED, INT64_MAX,
+                                                         true};
+
 static struct read_wall_access wall_room_access(const struct statedb_view *view,
                                                 struct span room, struct span address)
 {
@@ -276,6 +280,10 @@ static struct read_wall_access wall_room_access(const struct statedb_view *view,
     READ_OWNED Store__RoomRow *row = NULL;
     struct read_wall_access access = {0};
 
+    const bool is_guest = read_guest_is(view, address);
+    const uint64_t since_us = is_guest ? read_guest_since(view, room, address) : 0;
+    if (is_guest && !since_us)
+        return wall_room_closed;
     if (read_room(view, room, &row) != 1 || row->host_peer)
         return access; /* the caller notices a failed read */
     const struct read_wall_room found = {view, room, row, NULL};
@@ -285,6 +293,8 @@ static struct read_wall_access wall_room_access(const struct statedb_view *view,
     }
     if (!access.admitted_us)
         access.admitted_us = wall_room_member_since(&found, address_bare_of(address));
+    access.admitted_us = MAX(access.admitted_us, since_us);
+    access.is_confined |= is_guest;
     return access;
 }
 
@@ -294,9 +304,7 @@ struct read_wall_access read_wall_room_access(const struct statedb_view *view, s
     const uint64_t mark = failed_read_mark();
     const struct read_wall_access access = wall_room_access(view, room, address);
 
-    return failed_read_since(mark)
-               ? (struct read_wall_access){WALL_ROOM_ALWAYS_EXCLUDED, INT64_MAX, true}
-               : access;
+    return failed_read_since(mark) ? wall_room_closed : access;
 }
 
 bool read_wall_room_hides(const struct statedb_view *view, struct span room,
@@ -318,6 +326,27 @@ static bool wall_room_has_post(const struct statedb_view *view, const Store__Mes
            row->created_index <= index;
 }
 
+static bool wall_room_withholds_post(const struct statedb_view *view, struct span room,
+                                     uint64_t stamp_us, struct span reader)
+{
+    const struct read_wall_access access = read_wall_room_access(view, room, reader);
+
+    return stamp_us < access.admitted_us ||
+           (access.excluded_us && stamp_us >= access.excluded_us);
+}
+
+static bool wall_room_shows_file_to_guest(const struct statedb_view *view,
+                                          const Store__UploadRow *row, struct span guest)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+
+    for (size_t i = 0; i < row->n_guest_posts; i++)
+        if (!wall_room_withholds_post(view, span_text(row->guest_posts[i]->room),
+                                      row->guest_posts[i]->stamp_us, guest))
+            return true;
+    return span_is(guest, read_upload_uploader(view, row, &arena));
+}
+
 bool read_wall_room_withholds_file(const struct statedb_view *view, const Store__UploadRow *row,
                                    struct span reader)
 {
@@ -325,6 +354,8 @@ bool read_wall_room_withholds_file(const struct statedb_view *view, const Store_
     const struct read_wall_sides person = read_wall_sides(view, reader);
     READ_OWNED Store__MessageRow *m = NULL;
 
+    if (read_guest_is(view, reader))
+        return !row || !wall_room_shows_file_to_guest(view, row, reader);
     if (!row || !read_wall_has_side(&person))
         return false;
     const struct span uploader = span_text(read_upload_uploader(view, row, &arena));
@@ -335,7 +366,5 @@ bool read_wall_room_withholds_file(const struct statedb_view *view, const Store_
     const struct span to = address_bare_of(span_text(m->to));
     if (!wall_room_has_post(view, m, row->message))
         return !span_equal(to, reader) && read_wall_separates(view, reader, uploader);
-    const struct read_wall_access access = read_wall_room_access(view, to, reader);
-    return m->stamp_us < access.admitted_us ||
-           (access.excluded_us && m->stamp_us >= access.excluded_us);
+    return wall_room_withholds_post(view, to, m->stamp_us, reader);
 }

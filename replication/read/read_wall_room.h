@@ -41,7 +41,8 @@ static inline bool read_wall_room_opposes(const struct read_wall_sides *room,
 struct read_wall_access {
     uint64_t excluded_us; /* the time of the earliest wall that excludes the person */
     uint64_t admitted_us; /* the person reads nothing from before this time */
-    /* An insider, or somebody with a side in an exempt room: has no privileges there. */
+    /* A guest, an insider, or somebody with a side in an exempt room: has no privileges there.
+     */
     bool is_confined;
 };
 struct read_wall_access read_wall_room_access(const struct statedb_view *view, struct span room,
@@ -64,7 +65,8 @@ struct read_wall_sides read_wall_room_sides(const struct read_wall_room *room,
 
 /* Whether a wall keeps an uploaded file from a user. A file that was posted in a room of this
  * cluster goes with that message. Any other is for its recipient, and for those whom no wall
- * separates from its uploader. row may be NULL. The caller checks for failed reads. */
+ * separates from its uploader. A guest gets its own files, and those that were posted in its
+ * rooms since its admission. row may be NULL. The caller checks for failed reads. */
 bool read_wall_room_withholds_file(const struct statedb_view *view, const Store__UploadRow *row,
                                    struct span reader);
 

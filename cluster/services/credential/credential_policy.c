@@ -2,11 +2,13 @@
 #include "cluster/services/credential/credential_policy.h"
 
 #include "base/sys/failed_read.h"
+#include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/edge/edge_policy.h"
 #include "cluster/services/sso/sso_only.h"
 #include "cluster/services/sso/sso_site.h"
+#include "replication/read/read_guest.h"
 
 static const char *policy_device_refusal(const struct statedb_view *view,
                                          struct credential_policy_use use)
@@ -25,7 +27,26 @@ static const char *policy_device_refusal(const struct statedb_view *view,
     return NULL;
 }
 
-/* The rules that are the same for all accounts. */
+/* A guest has only a password, and comes from outside. */
+static const char *policy_guest_refusal(const Store__Guest *guest,
+                                        struct credential_policy_use use)
+{
+    if (use.kind != CREDENTIAL_PASSWORD || use.place != CREDENTIAL_AT_CHAT)
+        return "A guest logs in only to chat, with a password";
+    return read_guest_has_ended(guest, wallclock_us()) ? "The guest's access has ended" : NULL;
+}
+
+/* Whether the client, who has given no name yet, may be a guest. */
+static bool policy_may_be_guest(const struct statedb_view *view,
+                                struct credential_policy_use use)
+{
+    if (!use.account && use.place == CREDENTIAL_AT_CHAT)
+        READ_EACH (read_guests, it, view, SPAN_NONE, NULL)
+            return true;
+    return false;
+}
+
+/* The rules that are the same for all accounts but guests. */
 static const char *policy_general_refusal(const struct statedb_view *view,
                                           struct credential_policy_use use)
 {
@@ -36,7 +57,8 @@ static const char *policy_general_refusal(const struct statedb_view *view,
         return policy_device_refusal(view, use);
     if (use.kind == CREDENTIAL_APPLICATION && edge_policy_has(use.peer, EDGE_OUTSIDE))
         return "Application users cannot log in from outside";
-    if (use.kind == CREDENTIAL_PASSWORD && edge_policy_has(use.peer, no_password))
+    if (use.kind == CREDENTIAL_PASSWORD && edge_policy_has(use.peer, no_password) &&
+        !policy_may_be_guest(view, use))
         return "Passwords are not accepted from outside";
     if (use.kind == CREDENTIAL_ACCESS_TOKEN && edge_policy_has(use.peer, EDGE_NO_TOKEN))
         return "OAuth tokens are not accepted from outside";
@@ -59,8 +81,13 @@ struct credential_policy_refusal credential_policy_check(const struct statedb_vi
                                                          struct credential_policy_use use)
 {
     const uint64_t mark = failed_read_mark();
-    const char *text = policy_general_refusal(view, use);
-    const bool needs_sso = !text && policy_needs_sso(view, use);
+    READ_OWNED Store__UserRow *guest = NULL;
+
+    if (use.account)
+        (void)read_guest(view, span_text(use.account), &guest);
+    const char *text =
+        guest ? policy_guest_refusal(guest->guest, use) : policy_general_refusal(view, use);
+    const bool needs_sso = !text && !guest && policy_needs_sso(view, use);
 
     if (failed_read_since(mark))
         return (struct credential_policy_refusal){LOGIN_REASON_UNAVAILABLE, FAILED_READ_TEXT};

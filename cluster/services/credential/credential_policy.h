@@ -2,6 +2,9 @@
 /* The one decision on which kinds of credentials an account may use, and where. Every front end
  * asks it, directly or through the authentication service. It does not check the secret.
  *
+ * A guest logs in to chat with a password, also from outside and where others need single
+ * sign-on.
+ *
  * Threads: any, with a view of that thread. */
 #pragma once
 

@@ -13,6 +13,7 @@
 #include "proto/rpc/object/object_rules.h"
 #include "replication/apply/apply_object.h"
 #include "replication/read/read.h"
+#include "replication/read/read_guest.h"
 #include "replication/read/read_identity.h"
 #include "replication/read/read_object.h"
 #include "replication/read/read_peer.h"
@@ -143,8 +144,8 @@ int directory_user_by_id(const struct statedb_view *view, struct span user_id,
     if (rc != 1)
         return rc;
     const char *found = directory_user_fold_id(span_text(user->name), arena);
-    if (!found || strcmp(found, folded) != 0)
-        return 0; /* that account has another ID */
+    if (!found || strcmp(found, folded) != 0 || read_guest_is(view, span_text(user->address)))
+        return 0; /* that account has another ID, or none */
     *ret_user = user;
     return 1;
 }
@@ -384,12 +385,17 @@ int directory_user_find(const struct statedb_view *view, struct span name, struc
                         Admin__EndUser **ret_user)
 {
     struct object_error error = {0};
-    int rc = entry_by_text(view, name, arena, ret_user);
+    Admin__EndUser *user = NULL;
+    int rc = entry_by_text(view, name, arena, &user);
 
     if (rc == 0)
-        rc = name_resolve(view, name, arena, ret_user, &error);
+        rc = name_resolve(view, name, arena, &user, &error);
     if (error.text[0])
         log_warn("directory: ambiguous name", LOG_STR("why", error.text));
+    if (rc == 1 && read_guest_is(view, span_text(user->address)))
+        return 0;
+    if (rc == 1)
+        *ret_user = user;
     return rc;
 }
 
@@ -428,8 +434,10 @@ const Admin__EndUser *directory_user_next(struct directory_user_iterator *it)
 
     it->has_begun = true;
     arena_reset(&it->arena);
-    if (!read_users_next(accounts))
-        return NULL;
+    do {
+        if (!read_users_next(accounts))
+            return NULL;
+    } while (accounts->row->guest);
     const int rc = directory_user_of_account(accounts->cursor.view, accounts->user,
                                              accounts->row, &it->arena, &user);
     (void)read_cursor_check(&accounts->cursor, rc);

@@ -7,6 +7,9 @@
  * as its user ID (outside the default domain, or when that ID is taken: the whole address).
  * User IDs, mail addresses and directory URIs compare without regard to case.
  *
+ * Guests are not in the directory. Only the lookups by address and directory_user_resolve()
+ * find them.
+ *
  * To create or change a user, fill an object_edit for kinds_directory_user and call
  * object_edit_stage() (object_edit.h); a new one starts from object_rules_new().
  *

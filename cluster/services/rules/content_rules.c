@@ -12,6 +12,7 @@
 #include "base/util/mem.h"
 #include "cluster/services/object/object_store.h"
 #include "proto/auth/address.h"
+#include "replication/read/read_guest.h"
 #include "replication/read/read_removal.h"
 #include "replication/read/read_room.h"
 #include "replication/read/read_team.h"
@@ -162,7 +163,7 @@ static bool rules_add_party(struct rules_case *c, struct span address)
         rules_add_team(c, room->teams[i]);
     for (size_t i = 0; room && i < room->n_mirrors; i++)
         has_outsiders |= room->mirrors[i]->peer == ROUTING_FEDERATION;
-    return has_outsiders;
+    return has_outsiders || (room && room->guest_count > 0);
 }
 
 /* A private message in a room is text to the user who has the nickname. */
@@ -189,7 +190,8 @@ static void rules_fill(struct rules_case *c, const struct content_rules_parties 
     for (size_t i = 0; i < parties->recipient_count; i++)
         (void)rules_add_party(c, span_text(parties->recipients[i]));
     c->is_filled = true;
-    c->is_incoming = parties->route == CONTENT_RULES_INCOMING;
+    c->is_incoming =
+        parties->route == CONTENT_RULES_INCOMING || read_guest_is(c->view, parties->from);
     c->is_internal = !c->is_incoming && !is_outside;
     c->is_outgoing = !c->is_incoming &&
                      (is_outside || has_outsiders || parties->route == CONTENT_RULES_PUBLISHED);

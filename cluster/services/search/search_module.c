@@ -59,6 +59,8 @@ static int search_read(const struct statedb_view *view, struct span address,
 
     if (rc != 1)
         return rc < 0 ? rc : search_read_remote(view, address, arena, ret_user);
+    if (account->guest)
+        return 0;
     *ret_user = (struct directory_index_user){
         .person = search_copy_person(account->person, arena),
         .flags = (account->is_disabled ? DIRECTORY_INDEX_DISABLED : DIRECTORY_INDEX_ENABLED) |

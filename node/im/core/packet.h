@@ -87,6 +87,7 @@ struct packet {
     bool is_subject;       /* sets the room's subject */
     bool is_own;           /* PACKET_ROOM: concerns the recipient itself */
     bool is_address_shown; /* PACKET_ROOM: the recipient may see the real JID */
+    bool is_for_guest;     /* PACKET_ROOM: the recipient is a guest */
     bool is_archive_off;   /* PACKET_ROOM: the setting archive.enabled is off */
     bool is_shared;        /* many occupants get it, and only their addresses differ */
     /* A copy inherits neither of these. The packet owns the first, which is a cache. The second

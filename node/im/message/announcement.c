@@ -8,6 +8,7 @@
 #include "node/im/stream/session_output.h"
 #include "replication/read/read.h"
 #include "replication/read/read_account.h"
+#include "replication/read/read_guest.h"
 
 static struct packet *announcement_packet(const struct im_worker *w,
                                           const Store__Announce *announce)
@@ -29,6 +30,8 @@ void announcement_deliver(struct im_worker *w, const Store__Announce *announce)
     void *value = NULL;
     for (size_t position = 0; hashmap_next(&w->users, &position, NULL, &value);) {
         const struct user *u = value;
+        if (read_guest_is(im_view(w->im), user_name(u)))
+            continue;
         for (struct session *s = u->sessions; s; s = s->next)
             if (s->live.is_available && !s->is_ending)
                 session_output_packet(s, p, PACKET_WRAP_NONE, false, false);
@@ -57,7 +60,7 @@ void announcement_on_login(struct session *s)
     for (const struct live_session *l = s->user->live_sessions; l; l = l->next)
         if (l != &s->live && l->is_available)
             return;
-    if (read_user(im_view(s->worker->im), user_name(s->user), &row) != 1)
+    if (read_user(im_view(s->worker->im), user_name(s->user), &row) != 1 || row->guest)
         return;
     const uint64_t last_seen_us = row->last_seen_us;
     if (last_seen_us == 0)

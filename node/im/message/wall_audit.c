@@ -15,6 +15,7 @@
 #include "proto/rpc/rpc_call.h"
 #include "replication/commit_send.h"
 #include "replication/read/read.h"
+#include "replication/read/read_guest.h"
 #include "replication/read/read_node.h"
 #include "replication/read/read_wall.h"
 
@@ -65,6 +66,9 @@ void wall_audit_add(struct im_worker *w, struct span from, struct span to, const
     from = address_bare_of(from);
     to = address_bare_of(to);
     strbuf_printf(&users, "%.*s %.*s", SPAN_ARG(from), SPAN_ARG(to));
+    /* Clients ask every occupant for keys and avatars, also a guest. */
+    if (read_guest_is(im_view(w->im), from) || read_guest_is(im_view(w->im), to))
+        return;
     if (w->is_closing || hashmap_find(&audit->recorded, strbuf_span(&users)))
         return;
     if (!wheel_is_set(&audit->minute)) {

@@ -14,12 +14,11 @@
 #include "node/im/core/user.h"
 #include "node/im/room/room_catchup.h"
 #include "node/im/room/room_join.h"
+#include "node/im/room/room_sight.h"
 #include "node/im/room/room_status.h"
 #include "node/im/stream/session_output.h"
 #include "replication/commit_interest.h"
 #include "replication/read/read_room.h"
-#include "replication/read/read_wall.h"
-#include "replication/read/read_wall_room.h"
 
 /* ---- Room and occupant lookup ----------------------------------------------------------- */
 
@@ -178,41 +177,6 @@ void occupancy_each_shown(const struct occupancy *at, read_room_occupant_fn each
 
 /* ---- Notifying occupants ---------------------------------------------------------------- */
 
-/* The view that one occupant has of a row. */
-struct occupancy_sight {
-    bool is_own, is_address_shown;
-    bool is_walled; /* one of the two is an insider, so neither gets the other's status */
-};
-
-static struct occupancy_sight occupancy_sight_of(const struct occupancy *at,
-                                                 const Store__FeedRow *row)
-{
-    const Store__RoomOccupantRow *occupant = row->room ? row->room->occupant : NULL;
-    const Store__RoomRow *room = at->room->row;
-    struct occupancy_sight sight = {.is_address_shown =
-                                        at->role == STORE__ROOM_ROLE__ROLE_MODERATOR ||
-                                        (room && room->config && room->config->is_open)};
-    if (occupant) /* several sessions of a user may share a nick */
-        sight.is_own =
-            span_equal(span_of(occupant->session_id.data, occupant->session_id.len),
-                       session_info_id(at->session)) ||
-            (strcmp(occupant->nick, at->nick) == 0 &&
-             span_equal(address_bare_of(span_text(occupant->address)), at->session->live.bare));
-    sight.is_walled =
-        occupant && read_wall_separates(im_view(at->session->worker->im),
-                                        at->session->live.bare, span_text(occupant->address));
-    if (row->kind == STORE__FEED_ROW__KIND__ROOM_AFFILIATED) { /* not for insiders */
-        const struct statedb_view *view = im_view(at->session->worker->im);
-        const struct span name = span_text(at->room->name), user = at->session->live.bare;
-        /* A peer's mirror has no exemption, but an exempt room also hides its roles. */
-        const bool hides_roles = room && room->config && room->config->hidden_roles;
-        if ((hides_roles && at->role != STORE__ROOM_ROLE__ROLE_MODERATOR) ||
-            (read_wall_exists(view) && read_wall_room_access(view, name, user).is_confined))
-            sight.is_address_shown = false;
-    }
-    return sight;
-}
-
 /* Whether only the sessions with the occupant's nick get the row. */
 static bool occupancy_is_concealed(const Store__FeedRow *row)
 {
@@ -268,7 +232,7 @@ static bool occupancy_is_status(const Store__FeedRow *row)
 /* The packet for all occupants with this view. It is rendered while the row is at hand, unless
  * the first of them has no client. */
 static struct packet *occupancy_packet(struct session *first, const Store__FeedRow *row,
-                                       struct occupancy_sight sight, bool is_news)
+                                       struct room_sight sight, bool is_news)
 {
     CLEANUP(strbuf_done) struct strbuf subject = {0}, body = {0};
     struct occupancy_current bare;
@@ -288,6 +252,7 @@ static struct packet *occupancy_packet(struct session *first, const Store__FeedR
                             .is_important = sight.is_own,
                             .is_own = sight.is_own,
                             .is_address_shown = sight.is_address_shown,
+                            .is_for_guest = sight.is_guest,
                             .from = span_text(row->user),
                             .room = span_text(row->user),
                             .origin_id = is_news ? strbuf_span(&subject) : SPAN_NONE,
@@ -304,7 +269,7 @@ void occupancy_notify(const struct occupancy *at, const Store__FeedRow *row)
 {
     CLEANUP(occupancy_current_done) struct occupancy_current current = {0};
     const struct im_worker *w = at->session->worker;
-    const struct occupancy_sight sight = occupancy_sight_of(at, row);
+    const struct room_sight sight = room_sight_of(at, row);
 
     if (occupancy_is_concealed(row) && !sight.is_own)
         return;
@@ -357,7 +322,7 @@ static const struct occupancy *occupancy_next(const struct occupancy_room *room,
 static void occupancy_send_all(const struct im_worker *w, const struct occupancy_room *room,
                                const Store__FeedRow *row, const struct session *except)
 {
-    struct packet *packets[2][2][2] = {};
+    struct packet *packets[ROOM_SIGHT_COUNT] = {};
     const bool is_concealed = occupancy_is_concealed(row);
     const struct user *user =
         is_concealed
@@ -367,8 +332,8 @@ static void occupancy_send_all(const struct im_worker *w, const struct occupancy
     if (is_concealed && !user)
         return;
     for (const struct occupancy *at = NULL; (at = occupancy_next(room, user, at));) {
-        const struct occupancy_sight sight = occupancy_sight_of(at, row);
-        struct packet **p = &packets[sight.is_walled][sight.is_own][sight.is_address_shown];
+        const struct room_sight sight = room_sight_of(at, row);
+        struct packet **p = &packets[room_sight_number(sight)];
         if (at->session == except || (is_concealed && !sight.is_own) ||
             (row->kind == STORE__FEED_ROW__KIND__ROOM_AFFILIATED && !sight.is_address_shown))
             continue;
@@ -378,8 +343,8 @@ static void occupancy_send_all(const struct im_worker *w, const struct occupancy
         (*p)->is_shared = true;
         session_output_packet(at->session, *p, PACKET_WRAP_NONE, false, false);
     }
-    for (size_t i = 0; i < 8; i++)
-        packet_unref(packets[i / 4][(i / 2) % 2][i % 2]);
+    for (size_t i = 0; i < COUNT_OF(packets); i++)
+        packet_unref(packets[i]);
 }
 
 static void occupancy_notify_all(const struct occupancy_room *room, const Store__FeedRow *row,

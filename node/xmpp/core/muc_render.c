@@ -117,7 +117,9 @@ static unsigned muc_event_status(const Store__RoomEvent *event, const struct pac
     status |= MUC_STATUS_SELF;
     if (event->cause != STORE__ROOM_EVENT__CAUSE__ENTERED)
         return status;
-    if (config && config->is_open)
+    if (p->is_for_guest)
+        status |= MUC_STATUS_NICK_GIVEN;
+    else if (config && config->is_open)
         status |= MUC_STATUS_SHOWS_ADDRESSES;
     if (muc_is_logged(p, row))
         status |= MUC_STATUS_LOGGED;
@@ -154,8 +156,9 @@ static struct xml_node *muc_occupant(struct arena *arena, const struct packet *p
     muc_add_occupant_id(arena, n, muc_secret(row), address, who->holder);
     struct xml_node *x = muc_presence_add(arena, n, &item);
     if (is_destroyed)
-        muc_presence_add_destroy(arena, x, muc_text(arena, event->alternate),
-                                 muc_text(arena, event->reason));
+        muc_presence_add_destroy(
+            arena, x, p->is_for_guest ? SPAN_NONE : muc_text(arena, event->alternate),
+            muc_text(arena, event->reason));
     return n;
 }
 
@@ -186,7 +189,7 @@ static unsigned muc_change_status(const struct packet *p, const Store__RoomConfi
         return status;
     if (former->is_passing != now->is_passing)
         status |= muc_is_logged(p, row) ? MUC_STATUS_LOGGED : MUC_STATUS_NOT_LOGGED;
-    if (former->is_open != now->is_open)
+    if (former->is_open != now->is_open && !p->is_for_guest)
         status |= now->is_open ? MUC_STATUS_NOT_ANONYMOUS : MUC_STATUS_SEMI_ANONYMOUS;
     return status;
 }
@@ -311,7 +314,7 @@ struct xml_node *muc_render(struct arena *arena, const struct xmpp_session *f,
     n = feed ? muc_render_event(arena, p, feed, row)
              : muc_render_stored(arena, p, muc_secret(row));
     /* No presence tells who a hidden occupant is. */
-    if (row && row->config && row->config->is_open && p->index &&
+    if (row && row->config && row->config->is_open && p->index && !f->is_guest &&
         (row->is_large || row->config->hidden_roles))
         muc_render_add_sender(arena, n, p);
     xml_node_set(arena, n, "to", session_info_address(f->session));

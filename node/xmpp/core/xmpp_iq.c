@@ -103,6 +103,11 @@ const struct statedb_view *xmpp_iq_view(const struct xmpp_iq *iq)
     return im_view(im_worker_im(iq->worker));
 }
 
+bool xmpp_iq_is_of_guest(const struct xmpp_iq *iq)
+{
+    return iq->xmpp && iq->xmpp->is_guest;
+}
+
 /* Ticket format: the strings of struct xmpp_iq_asked, each preceded by its 4-byte size. */
 void xmpp_iq_ticket(const struct xmpp_iq *iq, struct strbuf *out)
 {

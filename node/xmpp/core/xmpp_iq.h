@@ -74,3 +74,4 @@ void xmpp_iq_refuse(struct session *s, struct span ticket,
 void xmpp_iq_refuse_with(struct session *s, struct span ticket, struct xml_node *error);
 
 const struct statedb_view *xmpp_iq_view(const struct xmpp_iq *iq);
+bool xmpp_iq_is_of_guest(const struct xmpp_iq *iq);

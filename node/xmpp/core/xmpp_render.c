@@ -249,7 +249,7 @@ void xmpp_render_packet(void *arg, const struct packet *p, enum packet_wrap wrap
         render_addressed(f, p->body, p->to_at, out);
         return;
     }
-    if (p->is_shared && !is_delayed) {
+    if (p->is_shared && !is_delayed && !f->is_guest) {
         render_for_occupant(f, UNCONST(p), out);
         return;
     }

@@ -87,6 +87,7 @@ struct xmpp_session {
     uint64_t login_index; /* for read_is_login_outdated() */
     uint64_t archive_tag; /* read_archive_id_tag() */
     bool is_sso;          /* logged in by single sign-on */
+    bool is_guest;
     struct xmpp_login login;
     struct sockaddr_storage peer;
     struct auth_penalty *penalty;

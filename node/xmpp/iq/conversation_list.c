@@ -12,6 +12,7 @@
 #include "proto/xmpp/ext/bookmarks.h"
 #include "replication/read/read.h"
 #include "replication/read/read_archive_id.h"
+#include "replication/read/read_guest.h"
 #include "replication/read/read_item.h"
 #include "replication/read/read_privacy.h"
 #include "replication/read/read_room.h"
@@ -281,6 +282,8 @@ static bool list_describe_room(struct list_builder *l, struct conversation_scan_
         list_describe_listed(e);
         return true;
     }
+    if (list->is_of_guest && !read_guest_since(list->view, e->address, list->user))
+        return false;
     list_check(l, read_room(list->view, e->address, &row));
     const uint64_t host =
         row ? row->host_peer : routing_peer(list->view, list->domain, e->address);
@@ -297,11 +300,13 @@ static bool list_describe_room(struct list_builder *l, struct conversation_scan_
         if (row->config->name[0])
             e->name = arena_copy(&list->arena, span_text(row->config->name));
         e->secret = arena_copy(&list->arena, span_of(row->secret.data, row->secret.len));
-        e->shows_addresses = row->config->is_open;
+        e->shows_addresses = row->config->is_open && !list->is_of_guest;
         e->is_group_chat = !e->is_remote && read_room_is_group_chat(row);
         e->has_free_mentions = !e->is_remote && !row->config->limits_mentions;
         e->teams = arena_zeroed(&list->arena, (row->n_teams + 1) * sizeof(e->teams[0]));
-        for (e->team_count = 0; e->affiliation && e->team_count < row->n_teams; e->team_count++)
+        for (e->team_count = 0;
+             e->affiliation && !list->is_of_guest && e->team_count < row->n_teams;
+             e->team_count++)
             e->teams[e->team_count] =
                 arena_copy(&list->arena, span_text(row->teams[e->team_count]));
     }

@@ -33,6 +33,7 @@ struct conversation_list {
     const struct statedb_view *view;
     struct span user, domain; /* the cluster's default domain */
     struct span only;         /* one conversation, even if it is hidden; or SPAN_NONE */
+    bool is_of_guest;
     bool has_chats, has_rooms, is_unread_only;
     bool is_flagged_only; /* favourites, and those marked as unread */
     uint32_t max;         /* entries of the page */

@@ -118,7 +118,7 @@ int conversation_peer_prepare(struct conversation_list *list, bool wants_message
     struct hosted_builder b = {.list = list};
     int count = 0;
 
-    if (!list->has_rooms || (list->only.size && !only))
+    if (!list->has_rooms || list->is_of_guest || (list->only.size && !only))
         return 0;
     const struct read_peer_list peers = read_peer_all(list->view, &list->arena);
     list->hosts = arena_zeroed(&list->arena, (peers.count + 1) * sizeof(*list->hosts));

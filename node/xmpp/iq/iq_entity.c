@@ -57,6 +57,8 @@ static void entity_account_info(struct xmpp_iq *iq)
 {
     struct xml_node *query = disco_info(iq->arena, &disco_account, SPAN_NONE);
 
+    if (xmpp_iq_is_of_guest(iq))
+        xml_node_set(iq->arena, query->first_child, "type", SPAN("guest"));
     iq_push_advertise(iq, query);
     xmpp_iq_result(iq, query);
 }
@@ -109,6 +111,8 @@ static void entity_items(struct xmpp_iq *iq, struct span node)
     if (span_is_none(node) && span_is_none(iq->to.local)) {
         entity_add_rooms(iq, query);
         iq_upload_list(iq, query);
+    }
+    if (span_is_none(node) && span_is_none(iq->to.local) && !xmpp_iq_is_of_guest(iq)) {
         pubsub_service_list(iq, query);
         remote_domain_each(im_worker_im(iq->worker), entity_add_component,
                            &(struct entity_list){iq, query});
@@ -129,7 +133,8 @@ void iq_entity_disco(struct xmpp_iq *iq, const struct xml_node *payload)
         xmpp_iq_fail(iq, STANZA_ERROR_SERVICE_UNAVAILABLE);
     else if (request == DISCO_INFO)
         entity_info(iq, node);
-    else if (span_is_none(iq->to.local) && span_is(node, XMPP_NS_COMMANDS))
+    else if (span_is_none(iq->to.local) && span_is(node, XMPP_NS_COMMANDS) &&
+             !xmpp_iq_is_of_guest(iq))
         iq_command_list(iq);
     else
         entity_items(iq, node);

@@ -373,6 +373,7 @@ void iq_inbox_handle(struct xmpp_iq *iq, const struct xml_node *payload)
     r->list.view = xmpp_iq_view(iq);
     r->list.user = address_bare_of(r->address);
     r->list.domain = im_domain(iq->xmpp->im);
+    r->list.is_of_guest = iq->xmpp->is_guest;
     r->list.has_rooms = im_worker_settings(iq->worker)->has_rooms;
     if (iq->stanza->type != STANZA_GET || !inbox_parse(payload, &r->list, &condition)) {
         xmpp_iq_fail(iq, condition);

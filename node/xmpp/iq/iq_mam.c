@@ -66,7 +66,8 @@ static void archive_find_room(struct archive_request *r)
         return;
     /* The worker's cached row may be older than a change that another client has seen. */
     (void)read_room(xmpp_iq_view(r->iq), archive_owner(r), &row);
-    r->page.shows_addresses = row && row->config && row->config->is_open;
+    r->page.shows_addresses =
+        row && row->config && row->config->is_open && !xmpp_iq_is_of_guest(r->iq);
     r->page.secret =
         row ? arena_copy(r->iq->arena, span_of(row->secret.data, row->secret.len)) : SPAN_NONE;
 }

@@ -26,50 +26,50 @@
 #include "replication/read/read_privacy.h"
 #include "replication/read/read_wall.h"
 
-/* The addressee of a request. */
-enum iq_target { IQ_SERVER = 1, IQ_OWN = 2, IQ_OTHER = 4 };
+/* The addressee of a request, and whether a guest may send it, or at least a get. */
+enum iq_target { IQ_SERVER = 1, IQ_OWN = 2, IQ_OTHER = 4, IQ_GUEST = 8, IQ_GUEST_GET = 16 };
 
 static const struct iq_handler {
     const char *name, *ns;
     unsigned targets; /* bit mask of enum iq_target */
     void (*handle)(struct xmpp_iq *iq, const struct xml_node *payload);
 } iq_handlers[] = {
-    {"query", XMPP_NS_ROSTER, IQ_OWN | IQ_OTHER, iq_roster_handle},
-    {"query", XMPP_NS_DISCO_INFO, IQ_SERVER | IQ_OWN | IQ_OTHER, iq_entity_disco},
-    {"query", XMPP_NS_DISCO_ITEMS, IQ_SERVER | IQ_OWN | IQ_OTHER, iq_entity_disco},
-    {"ping", XMPP_NS_PING, IQ_SERVER | IQ_OWN | IQ_OTHER, iq_entity_small},
+    {"query", XMPP_NS_ROSTER, IQ_OWN | IQ_OTHER | IQ_GUEST_GET, iq_roster_handle},
+    {"query", XMPP_NS_DISCO_INFO, IQ_SERVER | IQ_OWN | IQ_OTHER | IQ_GUEST, iq_entity_disco},
+    {"query", XMPP_NS_DISCO_ITEMS, IQ_SERVER | IQ_OWN | IQ_OTHER | IQ_GUEST, iq_entity_disco},
+    {"ping", XMPP_NS_PING, IQ_SERVER | IQ_OWN | IQ_OTHER | IQ_GUEST, iq_entity_small},
     {"query", XMPP_NS_LAST, IQ_SERVER | IQ_OWN | IQ_OTHER, iq_last_handle},
     {"services", XMPP_NS_EXTDISCO, IQ_SERVER, iq_extdisco_handle},
     {"credentials", XMPP_NS_EXTDISCO, IQ_SERVER, iq_extdisco_handle},
-    {"query", XMPP_NS_VERSION, IQ_SERVER, iq_entity_small},
-    {"time", XMPP_NS_TIME, IQ_SERVER, iq_entity_small},
-    {"session", XMPP_NS_SESSION, IQ_SERVER | IQ_OWN, iq_entity_small},
-    {"query", XMPP_NS_REGISTER, IQ_SERVER | IQ_OWN, iq_account_handle},
+    {"query", XMPP_NS_VERSION, IQ_SERVER | IQ_GUEST, iq_entity_small},
+    {"time", XMPP_NS_TIME, IQ_SERVER | IQ_GUEST, iq_entity_small},
+    {"session", XMPP_NS_SESSION, IQ_SERVER | IQ_OWN | IQ_GUEST, iq_entity_small},
+    {"query", XMPP_NS_REGISTER, IQ_SERVER | IQ_OWN | IQ_GUEST, iq_account_handle},
     {"query", XMPP_NS_SEARCH, IQ_SERVER, iq_search_handle},
     {"command", XMPP_NS_COMMANDS, IQ_SERVER, iq_command_handle},
-    {"enable", XMPP_NS_CARBONS, IQ_SERVER | IQ_OWN, iq_entity_carbons},
-    {"disable", XMPP_NS_CARBONS, IQ_SERVER | IQ_OWN, iq_entity_carbons},
-    {"enable", IQ_PUSH_NS, IQ_OWN, iq_push_handle},
-    {"disable", IQ_PUSH_NS, IQ_OWN, iq_push_handle},
-    {"blocklist", XMPP_NS_BLOCKING, IQ_SERVER | IQ_OWN, iq_blocking_handle},
-    {"block", XMPP_NS_BLOCKING, IQ_SERVER | IQ_OWN, iq_blocking_handle},
-    {"unblock", XMPP_NS_BLOCKING, IQ_SERVER | IQ_OWN, iq_blocking_handle},
-    {"report", XMPP_NS_REPORTING, IQ_OWN, iq_report_handle},
+    {"enable", XMPP_NS_CARBONS, IQ_SERVER | IQ_OWN | IQ_GUEST, iq_entity_carbons},
+    {"disable", XMPP_NS_CARBONS, IQ_SERVER | IQ_OWN | IQ_GUEST, iq_entity_carbons},
+    {"enable", IQ_PUSH_NS, IQ_OWN | IQ_GUEST, iq_push_handle},
+    {"disable", IQ_PUSH_NS, IQ_OWN | IQ_GUEST, iq_push_handle},
+    {"blocklist", XMPP_NS_BLOCKING, IQ_SERVER | IQ_OWN | IQ_GUEST, iq_blocking_handle},
+    {"block", XMPP_NS_BLOCKING, IQ_SERVER | IQ_OWN | IQ_GUEST, iq_blocking_handle},
+    {"unblock", XMPP_NS_BLOCKING, IQ_SERVER | IQ_OWN | IQ_GUEST, iq_blocking_handle},
+    {"report", XMPP_NS_REPORTING, IQ_OWN | IQ_GUEST, iq_report_handle},
     {"query", XMPP_NS_PRIVACY, IQ_SERVER | IQ_OWN, iq_privacy_handle},
-    {"query", XMPP_NS_MAM, IQ_OWN, iq_mam_query},
-    {"metadata", XMPP_NS_MAM, IQ_OWN, iq_mam_metadata},
-    {"inbox", IQ_INBOX_NS, IQ_OWN, iq_inbox_handle},
+    {"query", XMPP_NS_MAM, IQ_OWN | IQ_GUEST, iq_mam_query},
+    {"metadata", XMPP_NS_MAM, IQ_OWN | IQ_GUEST, iq_mam_metadata},
+    {"inbox", IQ_INBOX_NS, IQ_OWN | IQ_GUEST, iq_inbox_handle},
     {"announcements", READ_CONVERSATION_OPTIONS, IQ_OWN, iq_inbox_announcements},
-    {"closing", DETACHED_STATUS_NS, IQ_OWN, iq_entity_closing},
-    {"people", IQ_PEOPLE_NS, IQ_OWN, iq_people_handle},
+    {"closing", DETACHED_STATUS_NS, IQ_OWN | IQ_GUEST, iq_entity_closing},
+    {"people", IQ_PEOPLE_NS, IQ_OWN | IQ_GUEST, iq_people_handle},
     {"list", IQ_DEVICE_PASSWORD_NS, IQ_OWN, iq_device_password_handle},
     {"create", IQ_DEVICE_PASSWORD_NS, IQ_OWN, iq_device_password_handle},
     {"revoke", IQ_DEVICE_PASSWORD_NS, IQ_OWN, iq_device_password_handle},
-    {"prefs", XMPP_NS_MAM, IQ_OWN, iq_mam_prefs_handle},
-    {"pubsub", XMPP_NS_PUBSUB, IQ_OWN | IQ_OTHER, iq_pubsub_handle},
-    {"pubsub", XMPP_NS_PUBSUB_OWNER, IQ_OWN | IQ_OTHER, iq_pubsub_handle},
-    {"vCard", XMPP_NS_VCARD, IQ_OWN | IQ_OTHER, iq_storage_vcard},
-    {"query", XMPP_NS_PRIVATE, IQ_OWN, iq_storage_private},
+    {"prefs", XMPP_NS_MAM, IQ_OWN | IQ_GUEST, iq_mam_prefs_handle},
+    {"pubsub", XMPP_NS_PUBSUB, IQ_OWN | IQ_OTHER | IQ_GUEST, iq_pubsub_handle},
+    {"pubsub", XMPP_NS_PUBSUB_OWNER, IQ_OWN | IQ_OTHER | IQ_GUEST, iq_pubsub_handle},
+    {"vCard", XMPP_NS_VCARD, IQ_OWN | IQ_OTHER | IQ_GUEST_GET, iq_storage_vcard},
+    {"query", XMPP_NS_PRIVATE, IQ_OWN | IQ_GUEST, iq_storage_private},
 };
 
 void iq_router_handle(struct xmpp_iq *iq)
@@ -90,9 +90,14 @@ void iq_router_handle(struct xmpp_iq *iq)
                                    iq->xmpp ? session_info_address(iq->xmpp->session)
                                             : iq->stanza->from) != 0;
 
+    const unsigned senders = !xmpp_iq_is_of_guest(iq)         ? target
+                             : iq->stanza->type == STANZA_GET ? IQ_GUEST | IQ_GUEST_GET
+                                                              : IQ_GUEST;
+
     for (size_t i = 0; payload && !is_denied && i < COUNT_OF(iq_handlers); i++) {
         const struct iq_handler *h = &iq_handlers[i];
-        if ((h->targets & target) && xml_node_is(payload, h->name, h->ns)) {
+        if ((h->targets & target) && (h->targets & senders) &&
+            xml_node_is(payload, h->name, h->ns)) {
             h->handle(iq, payload);
             return;
         }

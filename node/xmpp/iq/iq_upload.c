@@ -244,13 +244,15 @@ static void upload_ask(const struct xmpp_iq *iq, const struct xml_node *payload)
         upload_grant(iq, &request, &settings);
 }
 
-/* The download asks again, and for a peer's file that peer does. */
+/* The download asks again, and for a peer's file that peer does. A guest does not learn here
+ * whether the file exists. */
 static bool upload_is_walled(const struct xmpp_iq *iq, struct span id)
 {
     READ_OWNED Store__UploadRow *row = NULL;
 
     (void)read_upload(xmpp_iq_view(iq), id, &row);
-    if (!read_wall_room_withholds_file(xmpp_iq_view(iq), row, iq->requester))
+    if (iq->xmpp->is_guest ||
+        !read_wall_room_withholds_file(xmpp_iq_view(iq), row, iq->requester))
         return false;
     wall_audit_add(iq->worker, iq->requester,
                    span_text(read_upload_uploader(xmpp_iq_view(iq), row, iq->arena)), "file");

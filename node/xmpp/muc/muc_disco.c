@@ -17,6 +17,7 @@
 #include "proto/xmpp/core/xmpp_ns.h"
 #include "proto/xmpp/muc/muc_info.h"
 #include "replication/raft/level.h"
+#include "replication/read/read_guest.h"
 #include "replication/read/read_node.h"
 #include "replication/read/read_peer.h"
 #include "replication/read/read_room.h"
@@ -132,6 +133,17 @@ static void disco_service_items(struct xmpp_iq *iq, const struct xml_node *paylo
     xmpp_iq_result(iq, rooms.query);
 }
 
+static void disco_guest_rooms(struct xmpp_iq *iq)
+{
+    struct xml_node *query = disco_items(iq->arena, SPAN_NONE);
+    READ_OWNED Store__UserRow *row = NULL;
+
+    (void)read_guest(xmpp_iq_view(iq), iq->requester, &row);
+    for (size_t i = 0; row && i < row->guest->n_rooms; i++)
+        disco_add_item(iq->arena, query, span_text(row->guest->rooms[i]), SPAN_NONE);
+    xmpp_iq_result(iq, query);
+}
+
 /* ---- Room -------------------------------------------------------------------------------- */
 
 /* The subject's text, from the stored message that set it. */
@@ -166,10 +178,14 @@ static void disco_room_info(struct xmpp_iq *iq, const Store__RoomRow *row, struc
     muc_iq_owner_show(row->config, &config);
     if (is_walled)
         config.name = config.description = config.lang = SPAN("");
+    if (xmpp_iq_is_of_guest(iq))
+        config.shows_addresses = config.is_protected = config.can_invite =
+            config.can_change_subject = false;
     config.is_archived = read_room_archives(row, !im_worker_settings(iq->worker)->has_archive);
     const struct muc_info info = {
         .config = &config,
         .has_decisions = read_node_has_level(xmpp_iq_view(iq), LEVEL_ROOM_DECISIONS),
+        .has_guests = row->guest_count > 0,
         .name = config.name.size ? config.name : iq->to.local,
         .occupant_count = row->occupant_count,
         .avatar_hashes = row->avatar_hashes,
@@ -241,6 +257,8 @@ void muc_disco_handle(struct xmpp_iq *iq, const struct xml_node *payload)
         xmpp_iq_fail(iq, STANZA_ERROR_ITEM_NOT_FOUND);
     else if (request == DISCO_INFO)
         xmpp_iq_result(iq, disco_info(iq->arena, &muc_info_service, SPAN_NONE));
+    else if (xmpp_iq_is_of_guest(iq))
+        disco_guest_rooms(iq);
     else
         disco_service_items(iq, payload);
 }

@@ -4,9 +4,7 @@
 #include "base/sys/monoclock.h"
 #include "base/util/arena.h"
 #include "base/util/cleanup.h"
-#include "base/util/decimal.h"
 #include "base/util/strbuf.h"
-#include "base/util/utf8.h"
 #include "node/im/core/im.h"
 #include "node/im/core/im_commit.h"
 #include "node/im/core/packet.h"
@@ -14,6 +12,7 @@
 #include "node/im/room/rooms.h"
 #include "node/xmpp/core/xmpp_body.h"
 #include "node/xmpp/core/xmpp_session_state.h"
+#include "node/xmpp/muc/muc_earlier.h"
 #include "node/xmpp/muc/muc_iq.h"
 #include "node/xmpp/muc/muc_vcard.h"
 #include "node/xmpp/pep/user_avatar.h"
@@ -27,7 +26,6 @@
 #include "replication/apply/refusal.h"
 #include "replication/raft/command.h"
 #include "replication/read/read.h"
-#include "replication/read/read_archive.h"
 #include "replication/read/read_room.h"
 #include "replication/read/read_wall.h"
 
@@ -43,10 +41,11 @@ static void muc_body(const struct xmpp_iq *in, struct strbuf *out)
 /* ---- Presence --------------------------------------------------------------------------- */
 
 /* An insider has no status in the room. The host could not keep it from the other side at a
- * peer, which may not learn who the occupant is. */
+ * peer, which may not learn who the occupant is. A guest's is the server's (xmpp_guest.h). */
 static void muc_status_body(const struct xmpp_iq *in, struct strbuf *out)
 {
-    if (!read_wall_exists(xmpp_iq_view(in)) || !muc_iq_wall_access(in).is_confined)
+    if (in->xmpp->is_guest || !read_wall_exists(xmpp_iq_view(in)) ||
+        !muc_iq_wall_access(in).is_confined)
         muc_body(in, out);
 }
 
@@ -103,8 +102,9 @@ static void muc_enter(struct xmpp_iq *in)
     const struct muc_presence_join join =
         muc_presence_parse(in->stanza, in->arena, monoclock_wall_us());
 
-    user_avatar_mark(f, in->arena, in->stanza->node,
-                     !muc_vcard_is_open(xmpp_iq_view(in), address_bare(&in->to)));
+    if (!f->is_guest)
+        user_avatar_mark(f, in->arena, in->stanza->node,
+                         !muc_vcard_is_open(xmpp_iq_view(in), address_bare(&in->to)));
     muc_status_body(in, &body);
     history.has_messages_max = join.history.stanzas != UINT32_MAX;
     history.messages_max = join.history.stanzas;
@@ -141,101 +141,6 @@ static void muc_presence(struct xmpp_iq *in)
     } else {
         muc_enter(in);
     }
-}
-
-/* ---- Messages that repeat what preceded a crossing --------------------------------------- */
-
-#define MUC_NS_REPLY    "urn:xmpp:reply:0"    /* XEP-0461 */
-#define MUC_NS_FALLBACK "urn:xmpp:fallback:0" /* XEP-0428 */
-
-enum { MUC_CORRECTED_LOOKS_MAX = 1000 };
-
-/* The log index of the latest crossing or exemption that is in effect, or 0. */
-static uint64_t muc_last_crossing(const struct xmpp_iq *in)
-{
-    READ_OWNED Store__RoomRow *row = NULL;
-
-    if (read_room(xmpp_iq_view(in), address_bare(&in->to), &row) != 1)
-        return 0;
-    uint64_t last = row->exemption ? row->exemption->id : 0;
-    for (size_t i = 0; i < row->n_crossings; i++)
-        last = MAX(last, row->crossings[i]->id);
-    return last;
-}
-
-/* The number of code points stays, because other elements refer to positions in the body. */
-static void muc_blank(struct arena *arena, struct xml_node *body, const struct xml_node *range)
-{
-    CLEANUP(strbuf_done) struct strbuf out = {0};
-    struct span rest = xml_node_text(body, arena);
-    uint64_t start = 0, end = UINT64_MAX;
-
-    (void)decimal_u64(xml_node_attr(range, "start"), &start);
-    (void)decimal_u64(xml_node_attr(range, "end"), &end);
-    for (uint64_t at = 0; rest.size > 0; at++) {
-        uint32_t character = 0;
-        const size_t size = MAX(utf8_char_size(rest, &character), (size_t)1);
-        if (at < start || at >= end || character == '\n' || (at == start && character == '>'))
-            strbuf_add(&out, span_first(rest, size));
-        else
-            strbuf_add_text(&out, at == start + 2 ? "…" : " ");
-        rest = span_from(rest, size);
-    }
-    body->first_child = body->last_child = NULL;
-    xml_node_add_text(arena, body, arena_copy(arena, strbuf_span(&out)));
-}
-
-/* Clients add a reply's quotation by themselves. Those who may read the original find it by its
- * ID. */
-static void muc_blank_quotation(const struct xmpp_iq *in)
-{
-    const struct xml_node *message = in->stanza->node;
-    const struct xml_node *reply = xml_node_child(message, "reply", MUC_NS_REPLY);
-    const struct xml_node *n = xml_node_child(message, "fallback", MUC_NS_FALLBACK);
-    uint64_t original = 0;
-
-    while (n && !span_is(xml_node_attr(n, "for"), MUC_NS_REPLY))
-        n = xml_node_next(n, "fallback", MUC_NS_FALLBACK);
-    const struct xml_node *range = n ? xml_node_child(n, "body", MUC_NS_FALLBACK) : NULL;
-    struct xml_node *body = xml_node_child(message, "body", XMPP_NS_CLIENT);
-    if (!reply || !range || !body)
-        return;
-    (void)decimal_u64(xml_node_attr(reply, "id"), &original);
-    if (original < muc_last_crossing(in))
-        muc_blank(in->arena, body, range);
-}
-
-struct muc_corrected {
-    struct span sender, id;
-    uint64_t index; /* 0: not found */
-};
-
-static bool muc_find_corrected(const struct read_archive_row *row, void *arg)
-{
-    struct muc_corrected *c = arg;
-    const Store__MessageRow *m = row->message;
-
-    if ((span_is(c->id, m->id) || span_is(c->id, m->origin_id)) &&
-        span_equal(address_bare_of(span_text(m->from)), c->sender))
-        c->index = row->index;
-    return !c->index;
-}
-
-/* A correction has the whole text again (XEP-0308). */
-static bool muc_corrects_withheld(const struct xmpp_iq *in)
-{
-    const struct xml_node *n = xml_node_child(in->stanza->node, "replace", XMPP_NS_CORRECT);
-    const uint64_t crossing = n ? muc_last_crossing(in) : 0;
-    const struct read_archive_query latest = {
-        .with = SPAN_NONE, .max = MUC_CORRECTED_LOOKS_MAX, .is_backwards = true};
-    bool is_complete = false;
-
-    if (!crossing || xml_node_attr(n, "id").size == 0)
-        return false;
-    struct muc_corrected c = {span_text(in->xmpp->user), xml_node_attr(n, "id"), 0};
-    return read_archive(xmpp_iq_view(in), address_bare(&in->to), &latest, muc_find_corrected,
-                        &c, &is_complete) < 0 ||
-           (c.index && c.index < crossing);
 }
 
 /* ---- Messages --------------------------------------------------------------------------- */
@@ -279,12 +184,8 @@ static void muc_post(struct xmpp_iq *in, enum packet_kind kind, bool is_subject)
     CLEANUP(strbuf_done) struct strbuf body = {0};
     struct message_class class;
 
-    if (kind == PACKET_GROUPCHAT && muc_corrects_withheld(in)) {
-        xmpp_iq_fail_walled(in);
+    if (kind == PACKET_GROUPCHAT && !muc_earlier_admit(in))
         return;
-    }
-    if (kind == PACKET_GROUPCHAT)
-        muc_blank_quotation(in);
     message_class_of(in->stanza, &class);
     muc_body(in, &body);
     muc_send(in,

@@ -438,30 +438,37 @@ static void muc_iq_archive(struct xmpp_iq *iq, const struct xml_node *payload)
         iq_mam_query(iq, payload);
 }
 
+/* What a request is also valid for, besides a room and an ordinary requester. */
+enum muc_iq_scope {
+    MUC_IQ_SERVICE = 1,
+    MUC_IQ_EXCLUDED = 2, /* somebody whom a wall excludes from the room */
+    MUC_IQ_GUEST = 4,
+};
+
 static const struct muc_iq_handler {
     const char *name, *ns;
     void (*handle)(struct xmpp_iq *iq, const struct xml_node *payload);
-    bool is_of_service;   /* also valid for the service; false: rooms only */
-    bool is_for_excluded; /* also for somebody whom a wall excludes from the room */
+    unsigned scope; /* bit mask of enum muc_iq_scope */
 } muc_iq_handlers[] = {
-    {"query", XMPP_NS_DISCO_INFO, muc_disco_handle, true, true},
-    {"query", XMPP_NS_DISCO_ITEMS, muc_disco_handle, true, false},
-    {"ping", XMPP_NS_PING, muc_iq_ping, true, true},
-    {"search", CHANNEL_SEARCH_NS, muc_search_handle, true, false},
-    {"query", XMPP_NS_SEARCH, muc_search_handle_form, true, false},
-    {"vCard", XMPP_NS_VCARD, muc_vcard_handle, false, false},
-    {"pins", MUC_PINS_NS, muc_pins_handle, false, false},
-    {"query", XMPP_NS_MUC_ADMIN, muc_iq_admin_handle, false, false},
-    {"query", XMPP_NS_MUC_OWNER, muc_iq_owner_handle, false, false},
-    {"query", XMPP_NS_REGISTER, muc_iq_register, false, true},
-    {"moderate", XMPP_NS_MODERATE, muc_iq_moderate, false, false},
-    {"query", XMPP_NS_MAM, muc_iq_archive, false, true},
-    {"metadata", XMPP_NS_MAM, muc_iq_archive, false, true},
+    {"query", XMPP_NS_DISCO_INFO, muc_disco_handle,
+     MUC_IQ_SERVICE | MUC_IQ_EXCLUDED | MUC_IQ_GUEST},
+    {"query", XMPP_NS_DISCO_ITEMS, muc_disco_handle, MUC_IQ_SERVICE | MUC_IQ_GUEST},
+    {"ping", XMPP_NS_PING, muc_iq_ping, MUC_IQ_SERVICE | MUC_IQ_EXCLUDED | MUC_IQ_GUEST},
+    {"search", CHANNEL_SEARCH_NS, muc_search_handle, MUC_IQ_SERVICE},
+    {"query", XMPP_NS_SEARCH, muc_search_handle_form, MUC_IQ_SERVICE},
+    {"vCard", XMPP_NS_VCARD, muc_vcard_handle, MUC_IQ_GUEST},
+    {"pins", MUC_PINS_NS, muc_pins_handle, MUC_IQ_GUEST},
+    {"query", XMPP_NS_MUC_ADMIN, muc_iq_admin_handle, 0},
+    {"query", XMPP_NS_MUC_OWNER, muc_iq_owner_handle, 0},
+    {"query", XMPP_NS_REGISTER, muc_iq_register, MUC_IQ_EXCLUDED | MUC_IQ_GUEST},
+    {"moderate", XMPP_NS_MODERATE, muc_iq_moderate, 0},
+    {"query", XMPP_NS_MAM, muc_iq_archive, MUC_IQ_EXCLUDED | MUC_IQ_GUEST},
+    {"metadata", XMPP_NS_MAM, muc_iq_archive, MUC_IQ_EXCLUDED | MUC_IQ_GUEST},
 };
 
 static bool muc_iq_is_walled(const struct xmpp_iq *iq, const struct muc_iq_handler *h)
 {
-    if (h->is_for_excluded)
+    if (h->scope & MUC_IQ_EXCLUDED)
         return false;
     const struct read_wall_access access = muc_iq_wall_access(iq);
     const bool is_privileged =
@@ -500,8 +507,11 @@ void muc_iq_handle(struct xmpp_iq *iq)
     }
     for (size_t i = 0; i < COUNT_OF(muc_iq_handlers); i++) {
         const struct muc_iq_handler *h = &muc_iq_handlers[i];
-        if ((h->is_of_service || !is_service) && xml_node_is(payload, h->name, h->ns)) {
-            if (!is_service && muc_iq_is_walled(iq, h))
+        if ((h->scope & MUC_IQ_SERVICE || !is_service) &&
+            xml_node_is(payload, h->name, h->ns)) {
+            if (xmpp_iq_is_of_guest(iq) && !(h->scope & MUC_IQ_GUEST))
+                xmpp_iq_fail(iq, STANZA_ERROR_FORBIDDEN);
+            else if (!is_service && muc_iq_is_walled(iq, h))
                 xmpp_iq_fail_walled(iq);
             else
                 h->handle(iq, payload);

@@ -54,7 +54,8 @@ static void muc_pins_change(struct xmpp_iq *iq, const Store__RoomRow *row,
 
     if (pin)
         change.unpin = muc_pins_find_stale(iq, row);
-    if (!room_privilege_may_set_subject(
+    if (xmpp_iq_is_of_guest(iq) ||
+        !room_privilege_may_set_subject(
             (struct room_privilege){requester.affiliation, requester.role}, row->config))
         xmpp_iq_fail(iq, STANZA_ERROR_FORBIDDEN);
     else if (!step || decimal_u64(xml_node_attr(step, "id"), index) < 0 || *index == 0)

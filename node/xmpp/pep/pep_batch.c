@@ -134,7 +134,7 @@ void pep_batch_commit(struct xmpp_iq *iq, const struct pep_batch *s, struct span
 
     change.steps = s->steps;
     change.n_steps = s->count;
-    change.person = s->person;
+    change.person = iq->xmpp->is_guest ? NULL : s->person; /* its name has the mark */
     change.pubsub = s->pubsub;
     session_change_items(iq->xmpp->session, iq->n, &change, ticket, done);
 }

@@ -22,6 +22,7 @@
 #include "node/xmpp/pep/user_avatar.h"
 #include "node/xmpp/pep/xmpp_caps.h"
 #include "node/xmpp/pubsub/pubsub_service.h"
+#include "node/xmpp/session/xmpp_guest.h"
 #include "node/xmpp/session/xmpp_rules.h"
 #include "node/xmpp/session/xmpp_sm.h"
 #include "proto/auth/address.h"
@@ -267,8 +268,9 @@ static void input_dispatch(struct input_stanza *in)
 {
     struct xmpp_iq checked = input_request(in);
 
-    if (!xmpp_rules_admit(&checked))
+    if ((in->xmpp->is_guest && !xmpp_guest_admit(&checked)) || !xmpp_rules_admit(&checked))
         return;
+    in->to = checked.to;
     in->flagged_by = checked.flagged_by;
     if (in->stanza.kind == STANZA_MESSAGE)
         displayed_marker_take(in->xmpp, in->arena, &in->stanza, &in->to);

@@ -36,6 +36,7 @@
 #include "proto/xmpp/stream/sm_stanza.h"
 #include "replication/read/read.h"
 #include "replication/read/read_archive_id.h"
+#include "replication/read/read_guest.h"
 
 #define XMPP_SESSION_OUTDATED "the credentials have changed since the login"
 
@@ -541,6 +542,7 @@ static void xmpp_session_arrived(struct message *message, void *owner)
 
     f->worker = im_worker_of(f->im, span_text(f->user));
     f->archive_tag = read_archive_id_tag(im_view(f->im), span_text(f->user));
+    f->is_guest = read_guest_is(im_view(f->im), span_text(f->user));
     stream_channel_join(f->channel, &xmpp_session_channel, f);
     xmpp_sm_open(f);
     xmpp_order_open(f, xmpp_session_released);

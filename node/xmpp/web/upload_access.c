@@ -16,6 +16,7 @@
 #include "proto/auth/upload_slot.h"
 #include "proto/http/http_params.h"
 #include "replication/read/read.h"
+#include "replication/read/read_guest.h"
 #include "replication/read/read_identity.h"
 #include "replication/read/read_upload.h"
 #include "replication/read/read_wall_room.h"
@@ -47,6 +48,7 @@ static const char *access_user(const struct statedb_view *view, struct http_msg 
 
     if (http_params_find(m->query, "user", &m->arena, &user) != 1 || user.size == 0 ||
         read_user(view, user, &row) != 1 || row->is_disabled || row->is_im_disabled ||
+        (row->guest && read_guest_has_ended(row->guest, wallclock_us())) ||
         read_identity(view, user, &m->arena, &account) != 1 ||
         read_ticket_key(view, &keys) != 1)
         return "";
@@ -118,7 +120,10 @@ bool upload_access_check(struct c2s *c, struct http_exchange *x,
         return false;
     }
     if (is_walled) {
-        upload_reply(x, 403, SPAN(READ_WALL_TEXT "\n"));
+        if (read_guest_is(view, span_text(access.user)))
+            upload_reply(x, 404, SPAN("There is no such file.\n"));
+        else
+            upload_reply(x, 403, SPAN(READ_WALL_TEXT "\n"));
         return false;
     }
     access.has_side = read_wall_has_side(&sides);

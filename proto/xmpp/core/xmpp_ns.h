@@ -43,9 +43,10 @@
 #define XMPP_NS_CAPS             "http://jabber.org/protocol/caps"       /* XEP-0115 */
 #define XMPP_NS_BOSH             "http://jabber.org/protocol/httpbind"   /* XEP-0124 */
 #define XMPP_NS_ADMIN            "http://jabber.org/protocol/admin"      /* XEP-0133 */
-#define XMPP_NS_NICK             "http://jabber.org/protocol/nick"       /* XEP-0172 */
-#define XMPP_NS_RECEIPTS         "urn:xmpp:receipts"                     /* XEP-0184 */
-#define XMPP_NS_BLOCKING         "urn:xmpp:blocking"                     /* XEP-0191 */
+#define XMPP_NS_GUEST            "urn:presenced:guest:0"
+#define XMPP_NS_NICK             "http://jabber.org/protocol/nick" /* XEP-0172 */
+#define XMPP_NS_RECEIPTS         "urn:xmpp:receipts"               /* XEP-0184 */
+#define XMPP_NS_BLOCKING         "urn:xmpp:blocking"               /* XEP-0191 */
 #define XMPP_NS_BLOCKING_ERRORS  "urn:xmpp:blocking:errors"
 #define XMPP_NS_REPORTING        "urn:xmpp:reporting:1" /* XEP-0377 */
 #define XMPP_NS_SM               "urn:xmpp:sm:3"        /* XEP-0198 */

@@ -22,6 +22,7 @@ struct muc_info {
     char *const *avatar_hashes; /* XEP-0486 */
     size_t avatar_count;
     bool has_decisions; /* the extensions of ROOM_CHANGES_NS */
+    bool has_guests;
 };
 
 /* `<query/>` of disco#info of a room, with the form muc#roominfo. */

@@ -12,6 +12,7 @@
 #include "replication/read/read_expiry.h"
 #include "replication/read/read_peer.h"
 #include "replication/read/read_upload.h"
+#include "replication/read/read_wall_room.h"
 
 /* ---- Rows ------------------------------------------------------------------------------- */
 
@@ -211,6 +212,31 @@ void apply_file_stored(struct apply *a, const Store__MessagePut *c, bool is_arch
     place.message = a->index;
     place.is_archived = is_archived;
     file_bind(a, c, &place);
+}
+
+void apply_file_posted_to_guests(struct apply *a, const Store__MessagePut *c)
+{
+    const struct apply_file_links links = apply_file_links(a, c->body);
+    Store__UploadPost post = STORE__UPLOAD_POST__INIT;
+
+    post.room = c->room;
+    post.stamp_us = a->stamp_us;
+    for (size_t i = 0; i < links.count; i++) {
+        Store__UploadRow fresh = STORE__UPLOAD_ROW__INIT, *row = file_row(a, links.ids[i]);
+        Store__UploadPost *posts[APPLY_FILE_GUEST_POSTS_MAX] = {&post};
+        size_t count = 1;
+        if (read_wall_room_withholds_file(a->view, row, address_bare_of(span_text(c->from))))
+            continue;
+        fresh.stamp_us = a->stamp_us;
+        row = row ? row : &fresh;
+        for (size_t k = 0; k < row->n_guest_posts && count < COUNT_OF(posts); k++)
+            if (strcmp(row->guest_posts[k]->room, c->room) != 0)
+                posts[count++] = row->guest_posts[k];
+        Store__UploadRow posted = *row;
+        posted.guest_posts = posts;
+        posted.n_guest_posts = count;
+        file_put(a, links.ids[i], &posted);
+    }
 }
 
 void apply_file_sent_to_peer(struct apply *a, const Store__MessagePut *c)

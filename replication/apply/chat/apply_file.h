@@ -13,6 +13,7 @@ enum {
     APPLY_FILE_FINISH_MAX = 1000, /* IDs in one command */
     APPLY_FILE_SCAN_FIRST = 2000, /* files in the first step of the scan */
     APPLY_FILE_SCAN_STEP = 250,
+    APPLY_FILE_GUEST_POSTS_MAX = 100, /* rooms whose guests get one file */
 };
 
 void apply_file_change(struct apply *a, const Store__UploadChange *c);
@@ -30,6 +31,9 @@ struct apply_file_links apply_file_links(struct apply *a, ProtobufCBinaryData bo
 /* Call it when the entry's message is stored. is_archived: an archive of a user or of a
  * persistent room has it. */
 void apply_file_stored(struct apply *a, const Store__MessagePut *c, bool is_archived);
+
+/* The same for a room with guests. They get those of its files that the sender may have. */
+void apply_file_posted_to_guests(struct apply *a, const Store__MessagePut *c);
 
 /* Call it when the entry's message is queued for a room of a peer. */
 void apply_file_sent_to_peer(struct apply *a, const Store__MessagePut *c);

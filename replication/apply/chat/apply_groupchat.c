@@ -80,6 +80,8 @@ static enum refusal groupchat_post(struct apply *a, const struct groupchat *g)
                              read_room_archives(g->room.row, c->is_unarchived);
     apply_message_put_in_room(a, &put, g->room.name, &groupchat, is_archived);
     apply_file_stored(a, c, is_archived && config->is_persistent);
+    if (is_for_all && g->room.row->guest_count > 0)
+        apply_file_posted_to_guests(a, c);
     if (c->is_subject)
         groupchat_set_subject(a, g);
     return REFUSAL_NONE;
@@ -115,7 +117,7 @@ static enum refusal groupchat_send_private(struct apply *a, const struct groupch
 
     if (others.count == 0)
         return REFUSAL_NO_SUCH_OCCUPANT;
-    if (g->room.row->n_crossings > 0 &&
+    if ((g->room.row->n_crossings > 0 || g->room.row->guest_count > 0) &&
         apply_wall_refusal(a, span_text(g->command->from), span_text(others.rows[0]->address),
                            g->command->kind & READ_COMPLIANCE_NO_CONTENT ? NULL : "message"))
         return REFUSAL_WALLED;

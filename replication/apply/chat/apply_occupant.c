@@ -14,6 +14,7 @@
 #include "replication/apply/peer/apply_room_mirror.h"
 #include "replication/raft/level.h"
 #include "replication/raft/level_past.h"
+#include "replication/read/read_guest.h"
 #include "replication/read/read_room.h"
 
 bool apply_occupant_is_room(struct apply *a, struct span room)
@@ -282,6 +283,7 @@ struct occupant_entry {
     Store__RoomOccupantRow *row; /* NULL unless it is already an occupant */
     Store__RoomRole role;        /* the role that it will get */
     bool is_created;
+    bool is_guest; /* whose link stands for the password */
 };
 
 /* A nick belongs to one user, but several sessions of that user may share it. */
@@ -333,7 +335,8 @@ static enum refusal occupant_refusal(struct apply *a, const struct occupant_entr
         return REFUSAL_BANNED;
     if (e->role == ROOM_PRIVILEGE_OUTSIDE)
         return REFUSAL_MEMBERS_ONLY;
-    if (config->password[0] && !is_owner && strcmp(config->password, e->command->password) != 0)
+    if (config->password[0] && !is_owner && !e->is_guest &&
+        strcmp(config->password, e->command->password) != 0)
         return REFUSAL_PASSWORD;
     if (occupant_is_full(a, e))
         return REFUSAL_FULL;
@@ -508,6 +511,11 @@ void apply_occupant_enter(struct apply *a, const Store__RoomEnter *c)
         return;
     }
     e.user = span_text(a->session->user);
+    e.is_guest = read_guest_is(a->view, e.user);
+    if (e.is_guest && !read_guest_since(a->view, span_text(c->room), e.user)) {
+        apply_refuse(a, REFUSAL_NO_SUCH_ROOM);
+        return;
+    }
     if (apply_room_mirror_enter(a, c) || !occupant_find_room(a, &e))
         return;
     e.affiliation = apply_room_row_affiliation(a, e.room.name, e.user);

@@ -7,6 +7,7 @@
 #include "replication/apply/chat/room_privilege.h"
 #include "replication/apply/compliance/apply_crossing.h"
 #include "replication/apply/compliance/apply_wall.h"
+#include "replication/read/read_guest.h"
 #include "replication/read/read_room.h"
 #include "replication/read/read_wall_room.h"
 
@@ -44,6 +45,8 @@ static struct read_wall_access occupant_wall_access(struct apply *a,
 bool apply_occupant_wall_confines(struct apply *a, const struct apply_room_row *room,
                                   struct span address)
 {
+    if (read_guest_is(a->view, address))
+        return true;
     if (!room->row->exemption && room->row->n_crossings == 0)
         return false;
     const struct read_wall_sides person = read_wall_sides(a->view, address);

@@ -14,7 +14,7 @@ void apply_occupant_wall_check(struct apply *a, struct span name, struct span us
 /* The same for all walls and occupants of a room that the caller has found, and settles. */
 void apply_occupant_wall_review(struct apply *a, struct apply_room_row *room);
 
-/* Whether the address is an insider of the room, or has a side in an exempt room. */
+/* Whether the address is a guest or an insider of the room, or has a side in an exempt room. */
 bool apply_occupant_wall_confines(struct apply *a, const struct apply_room_row *room,
                                   struct span address);
 /* The role that an occupant gets in place of this one. An insider is no moderator. In an exempt

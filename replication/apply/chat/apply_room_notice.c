@@ -11,10 +11,16 @@
 #include "replication/read/read_compliance.h"
 #include "replication/read/read_room.h"
 
+/* A guest sees no address. */
+static bool notice_shows_addresses(const Store__RoomRow *row)
+{
+    return row->config->is_open && row->guest_count == 0;
+}
+
 /* An insider sees who is in the room, but not its lists. */
 static bool notice_names_absent(const Store__RoomRow *row)
 {
-    return row->config->is_open && row->n_crossings == 0;
+    return notice_shows_addresses(row) && row->n_crossings == 0;
 }
 
 struct room_changes_party
@@ -25,7 +31,7 @@ apply_room_notice_name(struct apply *a, const struct apply_room_row *room, struc
     const struct apply_room_row_list seats = apply_occupant_of_user(a, room->name, user);
     if (seats.count == 0 || seats.rows[0]->is_hidden)
         return (struct room_changes_party){0};
-    if (room->row->config->is_open)
+    if (notice_shows_addresses(room->row))
         return (struct room_changes_party){.address = user};
     return (struct room_changes_party){.nick = span_text(seats.rows[0]->nick)};
 }

@@ -2,9 +2,10 @@
 /* A room's message about changes of its members (proto/archive/room_changes.h). It has no body,
  * and is archived, so clients show the same lines later.
  *
- * It shows nobody more than presence does: an anonymous room names only its visible occupants,
- * by nick, a room with an insider names only those too, and a room that hides roles says
- * nothing. An entry stores one message, so one notice has all changes of a command. */
+ * It shows nobody more than presence does: a room that is anonymous or has guests names only
+ * its visible occupants, by nick, a room with an insider names only those too, and a room that
+ * hides roles says nothing. An entry stores one message, so one notice has all changes of a
+ * command. */
 #pragma once
 
 #include "proto/archive/room_changes.h"

@@ -111,7 +111,9 @@ void apply_erasure_receive(struct apply *a, const Peering__Erasure *erasure)
     for (size_t i = 0; i < erasure->n_files; i++) {
         const struct span id = span_text(erasure->files[i]);
         keyspace_mention(&a->key, a->group, SPAN(""), KEYSPACE_MENTION_UPLOAD, id);
-        if (!read_compliance_is_file_id(id) || apply_has(a, KEYSPACE_MENTIONS))
+        const Store__UploadRow *known = APPLY_GET(a, KEYSPACE_MENTIONS, store__upload_row);
+        if (!read_compliance_is_file_id(id) ||
+            (known && (known->n_guest_posts == 0 || known->account[0] || known->removal)))
             continue;
         apply_put(a, KEYSPACE_MENTIONS, &upload.base);
         has_news = true;

@@ -13,6 +13,7 @@
 #include "replication/apply/removal/removal_table.h"
 #include "replication/apply/user/apply_address.h"
 #include "replication/raft/level_past.h"
+#include "replication/read/read_guest.h"
 #include "replication/read/read_identity.h"
 #include "replication/read/read_peer.h"
 #include "replication/read/read_room.h"
@@ -455,7 +456,7 @@ static void homes_announce(struct apply *a, Peering__DirectoryEntry *entry)
 
 void apply_homes_user_changed(struct apply *a, struct span user)
 {
-    if (apply_peers(a)->n_ids > 0)
+    if (apply_peers(a)->n_ids > 0 && !read_guest_is(a->view, user))
         homes_announce(a, apply_own_entry_user(a, user, apply_user(a, user)));
 }
 
@@ -469,7 +470,7 @@ void apply_homes_teams_changed(struct apply *a, const struct apply_regrouped *no
         for (; note && count < APPLY_HOMES_SCAN_PAGE && size < APPLY_HOMES_SCAN_PAGE_SIZE;
              note = note->next) {
             const Store__UserRow *row = note->is_announced ? apply_user(a, note->user) : NULL;
-            if (!row || row->is_im_disabled ||
+            if (!apply_own_entry_is_listed(row) ||
                 (note->next && span_equal(note->user, note->next->user)))
                 continue;
             entries[count] = apply_own_entry_user(a, note->user, row);

@@ -85,7 +85,7 @@ uint64_t apply_own_entry_user_version(struct apply *a, struct span user,
 {
     CLEANUP(strbuf_done) struct strbuf content = {0};
 
-    if (!row || row->is_im_disabled)
+    if (!apply_own_entry_is_listed(row))
         return 0;
     strbuf_add_u64be(&content, policy + (row->is_disabled ? 1 : 0));
     strbuf_add_text(&content, row->uuid);
@@ -127,7 +127,7 @@ Peering__DirectoryEntry *apply_own_entry_user(struct apply *a, struct span user,
     Peering__DirectoryEntry *entry = RPC_MESSAGE_NEW(a->arena, peering__directory_entry);
 
     entry->address = apply_text(a, user);
-    entry->is_removed = !row || row->is_im_disabled;
+    entry->is_removed = !apply_own_entry_is_listed(row);
     if (entry->is_removed)
         return entry;
     entry->is_hidden = row->is_disabled;

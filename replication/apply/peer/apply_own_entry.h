@@ -5,6 +5,12 @@
 
 #include "replication/apply/apply.h"
 
+/* Whether peers know the account. row may be NULL. */
+static inline bool apply_own_entry_is_listed(const Store__UserRow *row)
+{
+    return row && !row->is_im_disabled && !row->guest;
+}
+
 /* row: NULL if there is none, which makes a removed entry. */
 Peering__DirectoryEntry *apply_own_entry_user(struct apply *a, struct span user,
                                               const Store__UserRow *row);

@@ -18,6 +18,7 @@
 #include "replication/apply/peer/apply_room_host.h"
 #include "replication/apply/peer/apply_room_withdrawal.h"
 #include "replication/apply/refusal.h"
+#include "replication/raft/level.h"
 #include "replication/raft/level_past.h"
 #include "replication/read/read_peer.h"
 #include "replication/read/read_peer_room.h"
@@ -405,6 +406,10 @@ static void mirror_event(struct apply *a, struct apply_room_row *room,
         room->row->avatar_hashes = UNCONST(&update->avatar_hash);
         room->row->n_avatar_hashes =
             update->avatar_hash[0] && strlen(update->avatar_hash) <= MIRROR_AVATAR_HASH_MAX;
+    }
+    if (read_peer_room_states_archiving(update) && apply_has_level(a, LEVEL_ROOM_DECISIONS)) {
+        room->row->guest_count = update->guest_count;
+        room->row->guest_index = update->guest_index;
     }
     if (update->kind == PEERING__ROOM_UPDATE__KIND__PRESENT ||
         update->kind == PEERING__ROOM_UPDATE__KIND__OCCUPANT) {
