@@ -58,6 +58,7 @@
 #include "admin/users/admin_capture.h"
 #include "admin/users/admin_deletion.h"
 #include "admin/users/admin_device_password.h"
+#include "admin/users/admin_guest.h"
 #include "admin/users/admin_import.h"
 #include "admin/users/admin_logins.h"
 #include "admin/users/admin_message.h"
@@ -129,6 +130,7 @@ static const struct services_module *const modules[] = {
     &file_check_module,
     &admin_wall_module,
     &admin_crossing_module,
+    &admin_guest_module,
     &admin_capture_module,
     &admin_sessions_module,
     &admin_device_password_module,

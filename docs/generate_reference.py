@@ -41,7 +41,8 @@ API_TASKS = {
     "Users and contacts": "EndUser User Person Team Roster ContactGroup Domain "
                           "FeatureGroupTemplate ScimSource Bulk Job Migration",
     "Presence and events": "Presence NamedEvent Event Session Pws Calendar CalendarServer",
-    "Rooms and messages": "Room Message Webhook Announcement PushSettings PushApp PushDevice",
+    "Rooms and messages": "Room Guest Message Webhook Announcement PushSettings PushApp "
+                          "PushDevice",
     "LDAP directories": "LdapSystem LdapDirectory LdapFilter LdapAuthentication Ldap",
     "Logins and credentials": "Auth ApiToken SecondFactor AdminCertificate AppUser Login Oauth "
                               "OauthClient SingleSignOn IdentityProvider Sso DevicePassword",

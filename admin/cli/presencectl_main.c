@@ -57,6 +57,7 @@
 #include "admin/cli/users/cli_contact_group.h"
 #include "admin/cli/users/cli_deleted.h"
 #include "admin/cli/users/cli_device.h"
+#include "admin/cli/users/cli_guest.h"
 #include "admin/cli/users/cli_presence.h"
 #include "admin/cli/users/cli_session.h"
 #include "admin/cli/users/cli_team.h"
@@ -104,7 +105,7 @@ static struct cli_verb_table verbs_collect(struct arena *arena)
         cli_compliance_verbs, cli_clock_verbs,         cli_authority_verbs,
         cli_recommend_verbs,  cli_device_verbs,        cli_file_verbs,
         cli_wall_verbs,       cli_crossing_verbs,      cli_capture_verbs,
-        cli_review_verbs,     cli_hold_verbs};
+        cli_review_verbs,     cli_hold_verbs,          cli_guest_verbs};
     const size_t table_count = COUNT_OF(tables);
     size_t max = 0, count = 0;
 

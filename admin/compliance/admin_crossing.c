@@ -220,6 +220,7 @@ static const struct crossings_refusal {
      "that is in effect already"},
     {REFUSAL_HOMED_AT_PEER, RPC_STATUS_FAILED_PRECONDITION, NULL,
      "the room, and an insider, must belong to this cluster"},
+    {REFUSAL_GUEST, RPC_STATUS_FAILED_PRECONDITION, NULL, "a guest crosses no wall"},
     {REFUSAL_BANNED, RPC_STATUS_FAILED_PRECONDITION, "presencectl room show",
      "the user is banned from the room"},
     {REFUSAL_TOO_MANY_MEMBERS, RPC_STATUS_RESOURCE_EXHAUSTED, NULL,

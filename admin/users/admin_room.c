@@ -344,13 +344,13 @@ bool admin_room_is_done(struct rpc_call *call, const char *room, const Store__Re
         const char *hint, *text;
     } refusals[] = {
         {REFUSAL_HELD, "presencectl hold list", "its archive is on hold or has a retention"},
-        {REFUSAL_HOMED_AT_PEER, "run the command on that cluster",
-         "it belongs to a peer cluster"},
+        {REFUSAL_HOMED_AT_PEER, "run the command there", "it belongs to a peer cluster"},
         {REFUSAL_MEMBER_BY_TEAM, "presencectl team leave, or the affiliation outcast",
          "the user is a member through a team"},
         {REFUSAL_WALL_EXEMPTION, "presencectl crossing list",
          "it is exempt from walls, so it stays persistent and moderated, without private "
          "messages, and shows only moderators' presence"},
+        {REFUSAL_GUEST, NULL, "only a link admits a guest, and a guest gets no privilege"},
         {REFUSAL_NO_SUCH_TEAM, "presencectl team list", "a team does not exist"},
         {REFUSAL_TOO_MANY_TEAMS, NULL, "a room has at most 100 teams"},
         {REFUSAL_TOO_MANY_ROOMS, NULL, "a team is a member of at most 1,000 rooms"},

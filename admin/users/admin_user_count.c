@@ -49,8 +49,9 @@ static void census_continue(struct message *message, void *owner)
     int rc = 0;
     READ_EACH (read_users, it, replica_view(services->replica),
                census->last.size ? strbuf_span(&census->last) : SPAN_NONE, CENSUS_STEP, &rc) {
-        census->counts.registered++;
-        census->counts.disabled += it.row->is_disabled ? 1 : 0;
+        census->counts.guests += it.row->guest ? 1 : 0;
+        census->counts.registered += it.row->guest ? 0 : 1;
+        census->counts.disabled += it.row->is_disabled && !it.row->guest ? 1 : 0;
         census->seen++;
         strbuf_clear(&census->last);
         strbuf_add(&census->last, it.user);

@@ -49,6 +49,8 @@
 #include "replication/apply/user/apply_block.h"
 #include "replication/apply/user/apply_contact_group.h"
 #include "replication/apply/user/apply_device_password.h"
+#include "replication/apply/user/apply_guest.h"
+#include "replication/apply/user/apply_guest_access.h"
 #include "replication/apply/user/apply_item.h"
 #include "replication/apply/user/apply_manager.h"
 #include "replication/apply/user/apply_member_rows.h"
@@ -276,6 +278,7 @@ static const Store__Origin *applier_origin(const Store__Command *c)
     case STORE__COMMAND__BODY_RETRACTION_STEP:
     case STORE__COMMAND__BODY_UPLOAD_CHANGE:
     case STORE__COMMAND__BODY_WALL_CHANGE:
+    case STORE__COMMAND__BODY_GUEST_CHANGE:
     case STORE__COMMAND__BODY_PROBE_CHANGE:
     case STORE__COMMAND__BODY_OBJECT_CHANGE:
     case STORE__COMMAND__BODY_PEER_CHANGE:
@@ -322,6 +325,8 @@ static void applier_dispatch_directory(struct apply *a, const Store__Command *c)
         apply_removal_change(a, c->removal_change);
     else if (c->body_case == STORE__COMMAND__BODY_USER_UPDATE)
         apply_account_user(a, c->user_update);
+    else if (c->body_case == STORE__COMMAND__BODY_GUEST_CHANGE)
+        apply_guest_change(a, c->guest_change);
     else if (c->body_case == STORE__COMMAND__BODY_TEAM_CHANGE)
         apply_room_team_change_team(a, c->team_change);
     else if (c->body_case == STORE__COMMAND__BODY_CONTACT_GROUP_CHANGE)
@@ -520,6 +525,7 @@ static void applier_dispatch(struct apply *a, const Store__Command *c)
     case STORE__COMMAND__BODY_USER_UPDATE:
     case STORE__COMMAND__BODY_TEAM_CHANGE:
     case STORE__COMMAND__BODY_CONTACT_GROUP_CHANGE:
+    case STORE__COMMAND__BODY_GUEST_CHANGE:
         applier_dispatch_directory(a, c);
         return;
     case STORE__COMMAND__BODY_ANNOUNCE:
@@ -651,13 +657,16 @@ int applier_apply(struct statedb_batch *batch, uint64_t index,
             apply_session_note_refusal(&a);
         apply_move_follow_withdrawn(&a);
         apply_peer_accounts_follow(&a);
+        apply_guest_access_follow(&a);
         apply_wall_follow(&a);
+        apply_guest_access_follow(&a); /* the walls may have emptied a temporary room */
         apply_names_follow(&a);
         apply_counters_write(&a);
         applier_keep_result(&a, header);
     }
     if (index % APPLY_TRIM_EVERY == 0) {
         apply_wall_follow_rooms(&a);
+        apply_guest_access_follow(&a);
         apply_counters_write(&a);
         apply_trim(&a);
         apply_prefs_index_step(&a);

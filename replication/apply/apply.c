@@ -298,6 +298,17 @@ void apply_user_put(struct apply *a, struct span user, const Store__UserRow *row
 {
     keyspace_text(&a->key, a->group, user);
     apply_put(a, KEYSPACE_USERS, &row->base);
+    if (row->is_disabled || row->is_im_disabled)
+        apply_doubt(a, user);
+}
+
+void apply_doubt(struct apply *a, struct span user)
+{
+    if (a->doubted && span_is(user, a->doubted->user))
+        return;
+    struct apply_doubted *note = arena_zeroed(a->arena, sizeof(*note));
+    *note = (struct apply_doubted){a->doubted, apply_text(a, user)};
+    a->doubted = note;
 }
 
 bool apply_has_user(struct apply *a, struct span user)

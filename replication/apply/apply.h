@@ -68,6 +68,13 @@ struct apply_named {
     char *contact;
 };
 
+/* A guest or sponsor whom the current command may have left without access (apply_guest_row.h).
+ */
+struct apply_doubted {
+    struct apply_doubted *next;
+    char *user;
+};
+
 struct apply {
     struct statedb_batch *batch;
     const struct statedb_view *view; /* the batch's view: includes its writes */
@@ -84,6 +91,7 @@ struct apply {
     struct apply_withdrawn *withdrawn;
     struct apply_regrouped *regrouped;
     struct apply_named *named;
+    struct apply_doubted *doubted;
     bool has_new_walls, has_new_wall_aliases;
     Store__PeerListRow *peers; /* NULL until first used */
     uint64_t peer;             /* the peer cluster that sent the command's item, or 0 */
@@ -167,8 +175,10 @@ char *apply_text(struct apply *a, struct span text);
 /* ---- Users ------------------------------------------------------------------------------ */
 
 Store__UserRow *apply_user(struct apply *a, struct span user); /* NULL: no such user */
+/* Doubts a user who is disabled or has no IM. */
 void apply_user_put(struct apply *a, struct span user, const Store__UserRow *row);
 bool apply_has_user(struct apply *a, struct span user);
+void apply_doubt(struct apply *a, struct span user);
 
 /* Never NULL; zeroed if there is no row. Read once per command while it stays cached. */
 Store__CountersRow *apply_counters(struct apply *a, struct span user);

@@ -15,6 +15,7 @@
 #include "replication/apply/user/apply_roster.h"
 #include "replication/apply/user/apply_users.h"
 #include "replication/raft/level_past.h"
+#include "replication/read/read_guest.h"
 #include "replication/read/read_identity.h"
 #include "replication/read/read_move.h"
 #include "replication/read/read_node.h"
@@ -283,6 +284,11 @@ static Store__Result__Outcome object_apply_op(struct apply *a, const Store__Obje
     const Store__Result__Outcome outcome = object_precondition(a, op, key, former);
     if (outcome != STORE__RESULT__OUTCOME__DONE)
         return outcome;
+    if (op->kind == READ_OBJECT_USER && read_guest_is(a->view, key)) {
+        refusal->reason = STORE__OBJECT_REFUSAL__REASON__GUEST;
+        refusal->key = apply_text(a, key);
+        return STORE__RESULT__OUTCOME__REFUSED;
+    }
 
     const bool is_deleted = op->mode == STORE__OBJECT_OP__MODE__DELETE;
     if ((is_deleted || !span_is(key, op->key)) &&
@@ -387,6 +393,17 @@ void apply_object_change(struct apply *a, const Store__ObjectChange *c)
     object_update_managers(a, c, former_ids);
     object_purge(a, c->n_ops + OBJECT_PURGE_MIN);
     apply_outcome(a, outcome);
+}
+
+void apply_object_replace(struct apply *a, uint32_t kind, struct span key,
+                          const Store__ObjectRow *row)
+{
+    const Store__ObjectRow *former = object_row_get(a, kind, key);
+
+    if (former)
+        object_link(a, kind, key, former, false);
+    if (row)
+        object_link(a, kind, key, row, true);
 }
 
 /* ---- Accounts --------------------------------------------------------------------------- */

@@ -17,6 +17,10 @@ enum {
 
 void apply_object_change(struct apply *a, const Store__ObjectChange *c);
 
+/* Stores an object of the applier's own, without any check. NULL deletes it. */
+void apply_object_replace(struct apply *a, uint32_t kind, struct span key,
+                          const Store__ObjectRow *row);
+
 /* Whether another user has the address as a name, or a unique value of the directory entry,
  * which may be NULL. Always false below command level 2. */
 bool apply_object_user_clashes(struct apply *a, char *user, const Store__ObjectRow *row);

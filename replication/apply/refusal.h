@@ -25,6 +25,7 @@
     X(REFUSAL_FORBIDDEN, "forbidden")                                                          \
     X(REFUSAL_FULL, "full")                                                                    \
     X(REFUSAL_GONE, "gone")                                                                    \
+    X(REFUSAL_GUEST, "guest")                                                                  \
     X(REFUSAL_HANDED_OVER, "handed-over")                                                      \
     X(REFUSAL_HAS_DOMAIN, "has-domain")                                                        \
     X(REFUSAL_HELD, "held")                                                                    \
@@ -92,6 +93,8 @@
     X(REFUSAL_TOO_LARGE, "too-large")                                                          \
     X(REFUSAL_TOO_MANY_AFFILIATIONS, "too-many-affiliations")                                  \
     X(REFUSAL_TOO_MANY_GROUPS, "too-many-groups")                                              \
+    X(REFUSAL_TOO_MANY_GUESTS, "too-many-guests")                                              \
+    X(REFUSAL_TOO_MANY_INVITATIONS, "too-many-invitations")                                    \
     X(REFUSAL_TOO_MANY_MEMBERS, "too-many-members")                                            \
     X(REFUSAL_TOO_MANY_NODES, "too-many-nodes")                                                \
     X(REFUSAL_TOO_MANY_CROSSINGS, "too-many-crossings")                                        \

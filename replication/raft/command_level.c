@@ -187,6 +187,7 @@ static const struct command_level_rule level_rules[] = {
     {STORE__COMMAND__BODY_PEER_CHANGE, &store__peer_change__descriptor, "accepts_loss", 6},
     {STORE__COMMAND__BODY_REMOVAL_CHANGE, &store__removal_change__descriptor, "amendment", 6},
     {STORE__COMMAND__BODY_REVIEW_CHANGE, &store__command__descriptor, "review_change", 6},
+    {STORE__COMMAND__BODY_GUEST_CHANGE, &store__command__descriptor, "guest_change", 6},
     {0, &store__message_put__descriptor, "flagged_by", 6},
     {0, &store__message_put__descriptor, "flagged_what", 6},
     {STORE__COMMAND__BODY_REMOVAL_CHANGE, &store__removal_change__descriptor, "hold", 6},

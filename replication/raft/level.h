@@ -30,5 +30,6 @@ enum {
     LEVEL_HERE_MENTIONS = 6,    /* a message with "@here" keeps who was in the room */
     LEVEL_CANCELLED_CALLS = 6,  /* cancelling a call does not read the conversation */
     LEVEL_REVIEWS = 6,          /* content rules, and the review list */
+    LEVEL_GUESTS = 6,           /* guests and their invitations */
     LEVEL_SERVER_COPIES = 6, /* the server's messages are copies only with the same content */
 };

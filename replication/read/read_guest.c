@@ -33,6 +33,19 @@ uint64_t read_guest_since(const struct statedb_view *view, struct span room, str
                : 0;
 }
 
+uint64_t read_guest_next_due(const struct statedb_view *view)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+
+    keyspace_cluster(&key, KEYSPACE_GROUP, KEYSPACE_CLUSTER_GUEST_DUE);
+    CLEANUP(read_cursor_done)
+    struct read_cursor cursor = read_cursor_prefix(view, KEYSPACE_CLUSTER, &key, NULL);
+    return read_cursor_next(&cursor)
+               ? keyspace_tail_u64(span_first(cursor.key, key.size + sizeof(uint64_t)),
+                                   sizeof(uint64_t))
+               : UINT64_MAX;
+}
+
 struct read_guests read_guests_open(const struct statedb_view *view, struct span after,
                                     int *ret_rc)
 {

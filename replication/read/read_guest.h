@@ -30,6 +30,9 @@ static inline bool read_guest_has_ended(const Store__Guest *guest, uint64_t now_
 /* When the guest was admitted to the room; 0 if it is no member, or after a failed read. */
 uint64_t read_guest_since(const struct statedb_view *view, struct span room, struct span guest);
 
+/* The earliest Guest.due_us; UINT64_MAX without a guest, or after a failed read. */
+uint64_t read_guest_next_due(const struct statedb_view *view);
+
 /* Guests after an address (SPAN_NONE: from the first), in byte order. */
 struct read_guests {
     struct read_users users;

@@ -25,6 +25,7 @@ enum {
     READ_OBJECT_AUDIT = 143,       /* name: see audit_row_name() */
     READ_OBJECT_PUSH_DEVICE = 202, /* key: the bare address, '/' and a suffix */
     READ_OBJECT_WEBHOOK = 250,
+    READ_OBJECT_INVITATION = 290,  /* read_invitation.h */
     READ_OBJECT_USER_NAME = 1000,  /* unique index: a user's names, as addresses */
     READ_OBJECT_UUID = 2,          /* the unique index that every kind has */
     READ_OBJECT_USER_NUMBER = 20,  /* index: the telephone number */

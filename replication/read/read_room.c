@@ -13,6 +13,7 @@
 #include "replication/read/read_compliance.h"
 #include "replication/read/read_core.h"
 #include "replication/read/read_defaults.h"
+#include "replication/read/read_guest.h"
 #include "replication/read/read_node.h"
 #include "replication/read/read_team.h"
 #include "replication/read/routing.h"
@@ -259,6 +260,8 @@ static Store__RoomAffiliation room_find_affiliation(const struct statedb_view *v
 
     if (read_room_standing(view, room, user, &own) == 1 && own->affiliation)
         return own->affiliation;
+    if (read_guest_is(view, user))
+        return STORE__ROOM_AFFILIATION__AFFILIATION_NONE;
     const bool is_shut_out = own && own->is_shut_out;
     if (!is_shut_out && read_room_has_team_of(view, room, user))
         return STORE__ROOM_AFFILIATION__AFFILIATION_MEMBER;

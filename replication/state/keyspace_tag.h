@@ -41,6 +41,7 @@
     X(KEYSPACE_CLUSTER_GENERATIONS, 'I')                                                       \
     X(KEYSPACE_CLUSTER_CROSSING, 'X')                                                          \
     X(KEYSPACE_CLUSTER_CROSSING_END, 'Z')                                                      \
+    X(KEYSPACE_CLUSTER_GUEST_DUE, 'Q')                                                         \
     X(KEYSPACE_CLUSTER_WALL, 'W')                                                              \
     X(KEYSPACE_CLUSTER_TIME, 'T')                                                              \
     X(KEYSPACE_CLUSTER_READ_BASELINE, 'L')

@@ -112,6 +112,7 @@ const struct cli_words_noun cli_words_nouns[] = {
     {"log", "Recent log lines, and log levels"},
     {NULL, "Users"},
     {"user", "Accounts, passwords and roles"},
+    {"guest", "Outsiders whom a link has admitted to a room"},
     {"login", "Recent logins, and why one fails"},
     {"session", "Connected clients"},
     {"device-password", "The passwords of single devices"},

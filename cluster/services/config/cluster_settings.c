@@ -23,6 +23,8 @@ static const char *const visibilities[] = {"colleagues", "contacts", "off", NULL
 
 static const char *const creators[] = {"all", "admins", NULL};
 
+static const char *const inviters[] = {"nobody", "admins", "owners", NULL};
+
 static const char *const private_senders[] = {"anyone", "participants", "moderators", "none",
                                               NULL};
 
@@ -180,6 +182,16 @@ static const struct settings_key keys[] = {
                  "notices or read markers; 0: never."),
     SETTINGS_TEXT(struct cluster_settings, room_defaults.language, "rooms.default_language", "",
                   "The language of a new room, such as en."),
+    SETTINGS_CHOICE(
+        struct cluster_settings, guests.inviters, "guests.inviters", "nobody", inviters,
+        "Who may invite guests: nobody, administrators, or also the owners of rooms."),
+    SETTINGS_TEXT(struct cluster_settings, guests.teams, "guests.inviter_teams", "",
+                  "Only owners in these teams may invite guests; separate them by commas. "
+                  "Empty: all owners."),
+    SETTINGS_U32(struct cluster_settings, guests.default_days, "guests.default_days", "30", "1",
+                 "730", "Days until a guest's end date, unless the inviter names one."),
+    SETTINGS_U32(struct cluster_settings, guests.days_max, "guests.days_max", "180", "1", "730",
+                 "How many days ahead a guest's end date may be."),
     SETTINGS_BOOL(struct cluster_settings, names_nodes, "failover.name_nodes", "true",
                   "Whether XMPP clients are told other nodes' names. Turn it off if they reach "
                   "only a load balancer."),

@@ -39,6 +39,19 @@ enum cluster_settings_contact {
 /* Which users may create rooms. */
 enum cluster_settings_create { CLUSTER_SETTINGS_CREATE_ALL, CLUSTER_SETTINGS_CREATE_ADMINS };
 
+/* Who may invite guests. Each choice includes the earlier ones. */
+enum cluster_settings_inviters {
+    CLUSTER_SETTINGS_INVITERS_NOBODY,
+    CLUSTER_SETTINGS_INVITERS_ADMINS,
+    CLUSTER_SETTINGS_INVITERS_OWNERS,
+};
+
+struct cluster_settings_guests {
+    uint32_t inviters;                          /* enum cluster_settings_inviters */
+    char teams[CLUSTER_SETTINGS_RESERVED_SIZE]; /* "sales, key accounts"; "": all owners */
+    uint32_t default_days, days_max;
+};
+
 /* Which users may search for others. */
 enum cluster_settings_search {
     CLUSTER_SETTINGS_SEARCH_ALL,
@@ -152,6 +165,7 @@ struct cluster_settings {
     uint32_t rooms_per_user_max;         /* rooms per session */
     uint32_t rooms_history_max;          /* history messages sent on join */
     struct cluster_settings_room room_defaults;
+    struct cluster_settings_guests guests;
     bool names_nodes;                           /* failover.name_nodes */
     bool has_node_links;                        /* upload.node_links */
     uint64_t upload_max;                        /* bytes per file; 0 disables uploads */

@@ -12,9 +12,11 @@
 #include "cluster/services/directory/directory_user.h"
 #include "cluster/services/object/object_rpc.h"
 #include "proto/auth/address.h"
+#include "replication/apply/refusal.h"
 #include "replication/raft/level.h"
 #include "replication/read/read.h"
 #include "replication/read/read_address.h"
+#include "replication/read/read_guest.h"
 #include "replication/read/read_room.h"
 #include "replication/read/routing.h"
 #include "replication/replica.h"
@@ -183,6 +185,34 @@ void directory_account_fail_missing(struct rpc_call *call, const char *address,
                       home);
     else
         rpc_call_fail(call, RPC_STATUS_NOT_FOUND, hint, "there is no user %s", address);
+}
+
+void directory_account_fail_refused(struct rpc_call *call, const char *address,
+                                    const Store__Result *result)
+{
+    if (refusal_of(result) == REFUSAL_GUEST)
+        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,
+                      "presencectl guest extend gives lapsed access back",
+                      "%s is a guest, who gets no role and cannot be enabled after the end",
+                      address);
+    else
+        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, NULL, "the store refused it: %s",
+                      result->reason);
+}
+
+const char *directory_account_unless_guest(struct rpc_call *call, const char *address,
+                                           const char *what)
+{
+    READ_OWNED Store__UserRow *row = NULL;
+    const int rc =
+        address ? read_guest(services_context_view(call), span_text(address), &row) : 0;
+
+    if (rc < 0)
+        rpc_call_fail(call, rpc_status_of_err(rc), NULL, "the store cannot be read");
+    else if (rc == 1)
+        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "presencectl guest show",
+                      "%s is a guest, and a guest has no %s", address, what);
+    return rc == 0 ? address : NULL;
 }
 
 const char *directory_account_colleague(struct rpc_call *call, const char *text)

@@ -4,6 +4,7 @@
  * Threads: the admin loop for functions that take a call; any thread for the others. */
 #pragma once
 
+#include "presenced/store/v1/store.pb-c.h"
 #include "proto/rpc/rpc_call.h"
 
 struct object_error;
@@ -34,6 +35,15 @@ char *directory_account_warning(struct rpc_call *call, const char *address);
 /* Fails the call with NOT_FOUND. The error names the home of a peer's user, or has the hint. */
 void directory_account_fail_missing(struct rpc_call *call, const char *address,
                                     const char *hint);
+
+/* Fails the call after the store has refused a change of the account. */
+void directory_account_fail_refused(struct rpc_call *call, const char *address,
+                                    const Store__Result *result);
+
+/* Returns the address, which may be NULL. If it is a guest's, fails the call, says that a guest
+ * has no `what`, and returns NULL. */
+const char *directory_account_unless_guest(struct rpc_call *call, const char *address,
+                                           const char *what);
 
 /* The address for an account that is to be created as NAME or NAME@DOMAIN; one with that
  * address may exist already. NULL if the text is invalid, or is another name of some user. */

@@ -61,6 +61,7 @@ static Admin__User *user_make(struct rpc_call *call, struct span name,
     user->is_above_caller =
         !rpc_table_includes(call->caller.role, rpc_table_role_parse(span_text(row->role)));
     user->last_seen_us = row->last_seen_us;
+    user->is_guest = row->guest != NULL;
     user->name = directory_user_full_name(
         entry, directory_profile_person(view, entry, row->person, arena), arena);
     user->state = arena_text(arena, span_text(directory_login_state_name(state)));
@@ -277,8 +278,7 @@ static void user_changed(struct rpc_call *call, const Store__Result *result)
                           "take the user out of that team or its LDAP group",
                           "%s has the role through a team", change->name);
         else if (!user_fail_if_remote(call, change->name))
-            rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, NULL,
-                          "the store refused it: %s", result->reason);
+            directory_account_fail_refused(call, change->name, result);
         return;
     case STORE__RESULT__OUTCOME__STALE:
         rpc_call_fail(call, RPC_STATUS_ABORTED, "try again in a moment",

@@ -185,6 +185,10 @@ bool object_batch_explain(const struct object_kind *kind, const char *name,
         return object_value_fail(error, RPC_STATUS_FAILED_PRECONDITION, hint,
                                  "%s %.150s is in use by %s %.150s", kind->title, name, title,
                                  refusal->key);
+    case STORE__OBJECT_REFUSAL__REASON__GUEST:
+        return object_value_fail(
+            error, RPC_STATUS_FAILED_PRECONDITION, "presencectl guest show",
+            "%.150s is a guest, and a guest has no directory entry", refusal->key);
     case STORE__OBJECT_REFUSAL__REASON__HOMED_AT_PEER:
         return object_value_fail(
             error, RPC_STATUS_ALREADY_EXISTS, "run presencectl user move there",

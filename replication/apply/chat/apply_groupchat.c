@@ -24,6 +24,7 @@
 #include "replication/raft/level_past.h"
 #include "replication/read/read_compliance.h"
 #include "replication/read/read_conversation.h"
+#include "replication/read/read_guest.h"
 #include "replication/read/read_peer_room.h"
 #include "replication/read/read_room.h"
 #include "replication/read/read_wall_room.h"
@@ -250,6 +251,8 @@ static enum refusal groupchat_invite(struct apply *a, struct groupchat *g, struc
         return REFUSAL_BANNED;
     if (!config->is_members_only || affiliation != ROOM_PRIVILEGE_NONE)
         return REFUSAL_NONE;
+    if (read_guest_is(a->view, invitee))
+        return REFUSAL_NOT_ALLOWED;
     const Store__RoomMemberRow *standing = apply_room_row_standing(a, g->room.name, invitee);
     if (apply_room_row_is_domain(a, invitee) ||
         (standing && standing->is_removed && g->right.affiliation < ROOM_PRIVILEGE_ADMIN))

@@ -157,6 +157,7 @@ enum refusal apply_occupant_wall_change(struct apply *a, const struct apply_room
         return apply_wall_refuse(a, user, room->name, "room");
     for (size_t i = 0; i < c->n_steps; i++)
         if (c->steps[i]->affiliation >= STORE__ROOM_AFFILIATION__AFFILIATION_MEMBER &&
+            !read_guest_is(a->view, span_text(c->steps[i]->address)) && /* only a link admits */
             apply_wall_refusal(a, user, span_text(c->steps[i]->address), "invitation"))
             return REFUSAL_WALLED;
     return apply_occupant_wall_admit(a, room, user);

@@ -7,6 +7,7 @@
 #include "replication/apply/chat/apply_room_notice.h"
 #include "replication/raft/level.h"
 #include "replication/raft/level_past.h"
+#include "replication/read/read_guest.h"
 #include "replication/read/read_room.h"
 #include "replication/read/read_wall_room.h"
 
@@ -181,9 +182,35 @@ static enum refusal room_check_register(struct apply *a, struct apply_room_membe
     return REFUSAL_NONE;
 }
 
+/* Only a link makes a guest a member, and gives it its nick. It gets no privilege. */
+static bool room_raises_guest(struct apply *a, const struct apply_room_member_change *ch,
+                              const Store__RoomStep *s)
+{
+    struct span user = span_text(s->address);
+
+    if (s->kind == STORE__ROOM_STEP__KIND__REGISTER)
+        return !span_is_none(ch->user) && read_guest_is(a->view, ch->user);
+    if (s->kind == STORE__ROOM_STEP__KIND__SET_ROLE) {
+        const struct apply_room_row_list of = apply_room_row_by_nick(a, ch->room.name, s->nick);
+        user = of.count > 0 ? span_text(of.rows[0]->address) : user;
+        return s->role == ROOM_PRIVILEGE_MODERATOR && read_guest_is(a->view, user);
+    }
+    if (s->kind != STORE__ROOM_STEP__KIND__AFFILIATE || !read_guest_is(a->view, user))
+        return false;
+    const Store__RoomMemberRow *row = apply_room_row_member(a, ch->room.name, user);
+    if (!row || !row->guest_since_us)
+        return s->is_invitation || s->affiliation >= ROOM_PRIVILEGE_MEMBER;
+    return s->affiliation > ROOM_PRIVILEGE_MEMBER ||
+           (s->affiliation == ROOM_PRIVILEGE_MEMBER && s->nick[0] &&
+            strcmp(s->nick, row->nick) != 0);
+}
+
 enum refusal apply_room_member_check(struct apply *a, struct apply_room_member_change *ch,
                                      const Store__RoomStep *s)
 {
+    /* Others must not learn who is a guest. */
+    if (room_raises_guest(a, ch, s))
+        return ch->by.affiliation >= ROOM_PRIVILEGE_ADMIN ? REFUSAL_GUEST : REFUSAL_NOT_ALLOWED;
     if (s->kind == STORE__ROOM_STEP__KIND__AFFILIATE)
         return s->is_invitation ? room_check_invitation(a, ch, span_text(s->address))
                                 : room_check_affiliate(a, ch, s);
@@ -258,9 +285,12 @@ static void room_affiliate(struct apply *a, struct apply_room_member_change *ch,
     const struct apply_room_row_list occupants = room_affiliated(a, ch, address, affiliation);
     for (size_t i = 0; i < occupants.count; i++) {
         const Store__RoomRole role =
-            apply_room_row_role(a, ch->room.name, span_text(occupants.rows[i]->address),
-                                room_privilege_role_after(room_privilege_of(occupants.rows[i]),
-                                                          affiliation, ch->room.row->config));
+            former && former->guest_since_us
+                ? ROOM_PRIVILEGE_OUTSIDE
+                : apply_room_row_role(
+                      a, ch->room.name, span_text(occupants.rows[i]->address),
+                      room_privilege_role_after(room_privilege_of(occupants.rows[i]),
+                                                affiliation, ch->room.row->config));
         if (role == ROOM_PRIVILEGE_OUTSIDE)
             event.cause = affiliation == ROOM_PRIVILEGE_OUTCAST
                               ? STORE__ROOM_EVENT__CAUSE__BANNED

@@ -15,8 +15,10 @@
 #include "replication/apply/compliance/apply_room_readers.h"
 #include "replication/apply/peer/apply_homes.h"
 #include "replication/apply/peer/apply_room_host.h"
+#include "replication/apply/user/apply_guest_row.h"
 #include "replication/raft/level_past.h"
 #include "replication/read/read_archive.h"
+#include "replication/read/read_guest.h"
 #include "replication/read/read_room.h"
 #include "replication/read/routing.h"
 
@@ -104,16 +106,20 @@ static void room_row_forget_maker(struct apply *a, const struct apply_room_row *
     apply_counters_put(a, maker, counters);
 }
 
-static void room_row_delete_members(struct apply *a, struct span room)
+static void room_row_delete_members(struct apply *a, const struct apply_room_row *deleted)
 {
+    const struct span room = deleted->name;
+
     keyspace_room(&a->key, a->group, KEYSPACE_ROOM_MEMBER, room);
     const struct apply_list rows = apply_list_prefix(a, KEYSPACE_ROOMS, SIZE_MAX);
 
     for (size_t i = 0; i < rows.count; i++) {
         const struct span address = keyspace_text_at(rows.rows[i].key, 1);
-        apply_room_readers_member(a, room, address,
-                                  APPLY_UNPACK(a, rows.rows[i].value, store__room_member_row),
-                                  NULL);
+        const Store__RoomMemberRow *member =
+            APPLY_UNPACK(a, rows.rows[i].value, store__room_member_row);
+        apply_room_readers_member(a, room, address, member, NULL);
+        if (member && member->guest_since_us)
+            apply_guest_row_room_deleted(a, deleted, address);
         keyspace_mention(&a->key, a->group, address, KEYSPACE_MENTION_ROOM, room);
         apply_delete(a, KEYSPACE_MENTIONS);
         apply_delete_key(a, KEYSPACE_ROOMS, rows.rows[i].key);
@@ -195,7 +201,7 @@ void apply_room_row_delete(struct apply *a, const struct apply_room_row *room)
     apply_room_row_set_vcard(a, room, NULL);
     room_row_forget_maker(a, room);
     if (room->row->member_count > 0 || room->row->unaffiliated_count > 0)
-        room_row_delete_members(a, room->name);
+        room_row_delete_members(a, room);
     while (room->row->n_teams > 0)
         apply_room_row_set_team(a, room, room->row->teams[0], false);
     apply_room_readers_end_room(a, room->name);
@@ -317,6 +323,8 @@ Store__RoomAffiliation apply_room_row_affiliation(struct apply *a, struct span r
 
     if (row && row->affiliation)
         return row->affiliation;
+    if (read_guest_is(a->view, address))
+        return ROOM_PRIVILEGE_NONE;
     if (!is_shut_out && apply_room_row_has_team_of(a, room, address))
         return ROOM_PRIVILEGE_MEMBER;
     row = apply_room_row_member(a, room, routing_domain(address));
@@ -375,7 +383,8 @@ bool apply_room_row_successor(struct apply *a, const struct apply_room_row *room
             APPLY_UNPACK(a, all.rows[i].value, store__room_member_row);
         const struct span user = keyspace_text_at(all.rows[i].key, 1);
         if (!m || m->affiliation < lowest || m->affiliation == ROOM_PRIVILEGE_OWNER ||
-            (best && !room_row_succeeds_before(m, best)) || apply_room_row_is_domain(a, user) ||
+            m->guest_since_us || (best && !room_row_succeeds_before(m, best)) ||
+            apply_room_row_is_domain(a, user) ||
             !(apply_is_local(a, user) || apply_peer_of(a, user) > ROUTING_FEDERATION))
             continue;
         best = m;
@@ -388,10 +397,11 @@ void apply_room_row_put_standing(struct apply *a, struct apply_room_row *room,
                                  struct span address, const Store__RoomMemberRow *standing)
 {
     const Store__RoomMemberRow *former = apply_room_row_standing(a, room->name, address);
-    const bool is_member = standing->affiliation != ROOM_PRIVILEGE_NONE;
-    const bool is_kept = is_member || standing->role || standing->is_removed;
     Store__RoomMemberRow copy = *standing, *member = &copy;
 
+    apply_guest_row_member(a, room, address, former, member);
+    const bool is_member = member->affiliation != ROOM_PRIVILEGE_NONE;
+    const bool is_kept = is_member || member->role || member->is_removed;
     if (!is_member)
         member->nick = member->reason = UNCONST("");
     room->row->member_count += (uint32_t)is_member - (uint32_t)(former && former->affiliation);
@@ -399,6 +409,7 @@ void apply_room_row_put_standing(struct apply *a, struct apply_room_row *room,
         (uint32_t)(is_kept && !is_member) - (uint32_t)(former && !former->affiliation);
     room->row->owner_count +=
         (uint32_t)room_row_is_owner(member) - (uint32_t)room_row_is_owner(former);
+    keyspace_room_text(&a->key, a->group, KEYSPACE_ROOM_MEMBER, room->name, address);
     if (is_kept)
         apply_put(a, KEYSPACE_ROOMS, &member->base);
     else if (former)

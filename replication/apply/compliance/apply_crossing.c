@@ -13,6 +13,7 @@
 #include "replication/apply/chat/room_privilege.h"
 #include "replication/apply/compliance/apply_room_readers.h"
 #include "replication/read/read_crossing.h"
+#include "replication/read/read_guest.h"
 #include "replication/read/read_identity.h"
 #include "replication/read/read_wall_room.h"
 
@@ -80,6 +81,8 @@ static enum refusal crossing_admit(struct apply *a, struct apply_room_row *room,
 
     if (apply_peer_of(a, user))
         return REFUSAL_HOMED_AT_PEER;
+    if (read_guest_is(a->view, user))
+        return REFUSAL_GUEST;
     if (apply_checked(a, read_identity(a->view, user, a->arena, &record->account)) != 1)
         return REFUSAL_NO_SUCH_USER;
     for (size_t i = 0; i < row->n_crossings; i++)

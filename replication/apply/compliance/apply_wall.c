@@ -393,6 +393,11 @@ void apply_wall_note_user(struct apply *a, struct span user)
     wall_note(a, user, true, true);
 }
 
+void apply_wall_note_guest(struct apply *a, struct span guest)
+{
+    wall_note(a, guest, true, false);
+}
+
 static struct read_wall_sides wall_entry_sides(struct apply *a,
                                                const Peering__DirectoryEntry *entry)
 {

@@ -26,6 +26,8 @@ void apply_wall_put_head(struct apply *a, const Store__WallHeadRow *head);
 void apply_wall_note_team(struct apply *a, const char *team, struct span user);
 /* A local user's sides have changed in another way. */
 void apply_wall_note_user(struct apply *a, struct span user);
+/* The same for a guest, whom peers do not know. */
+void apply_wall_note_guest(struct apply *a, struct span guest);
 /* A peer's directory entry is replaced. Either may be NULL. */
 void apply_wall_note_entry(struct apply *a, const Peering__DirectoryEntry *former,
                            const Peering__DirectoryEntry *entry);

@@ -104,6 +104,16 @@ static void wall_follow_user(struct apply *a, struct span user)
     }
 }
 
+/* Guests are on their sponsor's sides. */
+static void wall_follow_with_guests(struct apply *a, struct span user)
+{
+    const Store__UserRow *row = apply_user(a, user);
+
+    wall_follow_user(a, user);
+    for (size_t i = 0; row && i < row->n_guests; i++)
+        wall_follow_user(a, span_text(row->guests[i]));
+}
+
 /* The users of a team that others were merged into have new labels. */
 static void wall_follow_aliases(struct apply *a)
 {
@@ -133,7 +143,7 @@ void apply_wall_follow(struct apply *a)
     if (has_new_sides && apply_wall_touch(a))
         for (const struct apply_regrouped *note = a->regrouped; note; note = note->next)
             if (note->has_new_sides)
-                wall_follow_user(a, note->user);
+                wall_follow_with_guests(a, note->user);
     if (a->has_new_walls)
         apply_wall_follow_rooms(a);
 }

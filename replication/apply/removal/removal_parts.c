@@ -11,6 +11,7 @@
 #include "replication/apply/user/apply_address.h"
 #include "replication/apply/user/apply_block.h"
 #include "replication/apply/user/apply_contact_group.h"
+#include "replication/apply/user/apply_guest_access.h"
 #include "replication/apply/user/apply_item.h"
 #include "replication/apply/user/apply_pubsub.h"
 #include "replication/apply/user/apply_roster.h"
@@ -215,7 +216,8 @@ static void part_affiliation(struct apply *a, const struct part *p)
 
     if (!member || !apply_room_row_find(a, span_text(p->first), &room) ||
         apply_room_row_standing(a, room.name, user) ||
-        apply_crossing_has_lapsed(a, &room, user, member))
+        apply_crossing_has_lapsed(a, &room, user, member) ||
+        (member->guest_since_us && !apply_guest_access_restore(a, &room, user)))
         return;
     if (member->nick[0] && apply_room_row_is_reserved(a, room.name, member->nick, user))
         member->nick = UNCONST("");

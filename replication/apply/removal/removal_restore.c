@@ -81,7 +81,8 @@ static bool restore_user(struct apply *a, const Store__RemovalRow *row, char *na
     const struct span user = span_text(name);
 
     /* Only an entry lets the ID find an account under another name. */
-    if (!apply_is_bare(user) || (!new_entry && strcmp(name, row->subject->name) != 0))
+    if (!apply_is_bare(user) || (!new_entry && strcmp(name, row->subject->name) != 0) ||
+        (new_entry && row->user->guest))
         return restore_refuse(a, STORE__RESULT__OUTCOME__MALFORMED);
     if (saved)
         entry = *saved;
@@ -128,6 +129,7 @@ static bool restore_room(struct apply *a, const Store__RemovalRow *row, struct s
     *room.row = *row->room;
     room.row->config_index = a->index;
     room.row->is_restored = true;
+    room.row->guest_index = room.row->guest_count = 0; /* the parts count themselves */
     apply_crossing_restore(a, &room);
     room.row->archive = NULL;
     room.row->config->is_passing = room.row->config->is_passing && !row->is_held;

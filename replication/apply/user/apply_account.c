@@ -136,6 +136,10 @@ void apply_account_user(struct apply *a, const Store__UserUpdate *c)
         apply_outcome(a, STORE__RESULT__OUTCOME__NOT_FOUND);
         return;
     }
+    if (row->guest && (c->person || c->second_factor || (c->role && c->role->role[0]))) {
+        apply_refuse(a, REFUSAL_GUEST);
+        return;
+    }
     if (c->second_factor) {
         account_change_factor(a, user, row, c->second_factor);
         return;

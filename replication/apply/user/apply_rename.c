@@ -17,6 +17,7 @@
 #include "replication/apply/user/apply_block.h"
 #include "replication/apply/user/apply_contact_group.h"
 #include "replication/apply/user/apply_device_password.h"
+#include "replication/apply/user/apply_guest_row.h"
 #include "replication/apply/user/apply_item.h"
 #include "replication/apply/user/apply_member_rows.h"
 #include "replication/apply/user/apply_pubsub.h"
@@ -166,6 +167,7 @@ void apply_rename_account(struct apply *a, struct span from, struct span to, uin
     apply_dedupe_forget(a, from);
     rename_counters(a, from, to);
     rename_user_row(a, from, to, row);
+    apply_guest_row_user_renamed(a, from, to);
     apply_prefs_index(a, from, false);
     apply_item_index(a, from, false);
     for (size_t i = 0; i < COUNT_OF(moved); i++)

@@ -22,6 +22,7 @@
 #include "replication/raft/level_past.h"
 #include "replication/read/policy_change.h"
 #include "replication/read/read_contact_group.h"
+#include "replication/read/read_guest.h"
 #include "replication/read/read_node.h"
 #include "replication/read/read_team.h"
 
@@ -209,6 +210,10 @@ static bool team_can_change(struct apply *a, const Store__TeamChange *c)
         if (!apply_has_user(a, span_text(user))) {
             apply_outcome(a, STORE__RESULT__OUTCOME__NOT_FOUND);
             a->result->reason = user;
+            return false;
+        }
+        if (is_joining && read_guest_is(a->view, span_text(user))) {
+            apply_refuse(a, REFUSAL_GUEST);
             return false;
         }
         const Store__CountersRow *counters = apply_counters(a, span_text(user));

@@ -23,6 +23,7 @@
 #include "replication/apply/user/apply_address.h"
 #include "replication/apply/user/apply_block.h"
 #include "replication/apply/user/apply_contact_group.h"
+#include "replication/apply/user/apply_guest_row.h"
 #include "replication/apply/user/apply_item.h"
 #include "replication/apply/user/apply_manager.h"
 #include "replication/apply/user/apply_names.h"
@@ -142,10 +143,11 @@ static void directory_identify(struct apply *a, struct span user, Store__UserRow
     row->uuid = read_identity_make(strbuf_span(&seed), a->arena);
 }
 
-static void directory_create(struct apply *a, const Store__UserPut *c)
+void apply_users_create(struct apply *a, const Store__UserPut *c, Store__Guest *guest)
 {
     Store__UserRow row = STORE__USER_ROW__INIT;
 
+    row.guest = guest;
     apply_users_take_address(a, span_text(c->user));
     row.verifiers = c->verifiers;
     row.n_verifiers = c->n_verifiers;
@@ -167,6 +169,7 @@ void apply_users_restore(struct apply *a, struct span user, Store__UserRow *row)
     row->device_passwords.len = 0;
     row->created_us = a->stamp_us;
     row->roster_index = row->block_index = row->credentials_index = a->index;
+    apply_guest_row_user_restored(a, user, row);
     apply_user_put(a, user, row);
     directory_count(a, row->n_verifiers, row->verifiers, true);
     apply_account_person(a, user, row->person);
@@ -288,13 +291,15 @@ static Store__Result__Outcome directory_put(struct apply *a, const Store__UserPu
             apply_refuse(a, REFUSAL_HOMED_AT_PEER);
             return STORE__RESULT__OUTCOME__REFUSED;
         }
-        directory_create(a, c);
+        apply_users_create(a, c, NULL);
     } else {
         if (!row ||
             (c->upgrade_of && (c->upgrade_of != row->credentials_index || !row->n_verifiers)))
             return STORE__RESULT__OUTCOME__NOT_FOUND;
         if (c->upgrade_of) {
             directory_add_verifiers(a, c, row);
+        } else if (row->guest && row->guest->ended_us && c->n_verifiers == 0) {
+            return apply_guest_row_switch_ended(a, c, row);
         } else {
             directory_note_switch(a, c, row);
             directory_note_password(a, c, row);
@@ -363,7 +368,7 @@ void apply_users_account_with_id(struct apply *a, char *user,
     const bool is_new = row == NULL;
 
     if (is_new)
-        directory_create(a, &put);
+        apply_users_create(a, &put, NULL);
     else
         apply_event(a, "user.changed", span_text(user), SPAN_NONE);
     if (!is_new && put.n_verifiers > 0)
@@ -406,21 +411,29 @@ void apply_users_end_sessions(struct apply *a, char *user)
         directory_revoke(a, user, row);
 }
 
+void apply_users_switch(struct apply *a, struct span user, bool is_disabled)
+{
+    Store__UserRow *row = apply_user(a, user);
+    Store__UserPut put = STORE__USER_PUT__INIT;
+
+    if (!row)
+        return;
+    put.user = apply_text(a, user);
+    put.is_disabled = is_disabled;
+    directory_note_switch(a, &put, row);
+    directory_replace(a, &put, row);
+}
+
 void apply_users_follow_leaver(struct apply *a, char *user, bool is_removed)
 {
     Store__UserRow *row = apply_user(a, span_text(user));
-    Store__UserPut put = STORE__USER_PUT__INIT;
 
     if (!row || !row->is_im_disabled || row->is_disabled)
         return;
-    if (is_removed) {
-        put.user = user;
-        put.is_disabled = true;
-        directory_note_switch(a, &put, row);
-        directory_replace(a, &put, row);
-    } else {
+    if (is_removed)
+        apply_users_switch(a, span_text(user), true);
+    else
         directory_end_grants(a, user, row);
-    }
 }
 
 static void directory_erase_messages(struct apply *a, struct span user,
@@ -510,6 +523,7 @@ static void directory_erase(struct apply *a, char *name, const Store__UserRow *f
         apply_room_readers_erase(a, person);
     if (is_everywhere && apply_address_row(a, user)->lost_account[0])
         (void)apply_address_taken(a, user);
+    apply_guest_row_user_deleted(a, user);
     apply_object_user_removed(a, user);
     apply_counters_delete(a, user);
     keyspace_text(&a->key, a->group, user);

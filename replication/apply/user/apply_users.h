@@ -24,6 +24,11 @@ void apply_users_account_with_id(struct apply *a, char *user,
                                  const Store__ObjectAccount *account, const char *id);
 
 void apply_users_end_sessions(struct apply *a, char *user);
+/* Disables or enables an account, as an administrator does. */
+void apply_users_switch(struct apply *a, struct span user, bool is_disabled);
+
+/* Creates an account, without any check. guest may be NULL. */
+void apply_users_create(struct apply *a, const Store__UserPut *c, Store__Guest *guest);
 
 /* Level 5. A peer's user has left. Ends the grants of the local account without IM at that
  * address, if there is one. is_removed: also disables that account. */

@@ -1,0 +1,39 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Lists of guests and open invitations. The caller decides who may see them.
+ *
+ * Threads: any, with a view of that thread. Results are in the arena. Errors as in read.h. */
+#pragma once
+
+#include "base/util/arena.h"
+#include "presenced/store/v1/store.pb-c.h"
+
+struct statedb_view;
+
+struct guest_list_filter {
+    const char *room, *sponsor; /* bare addresses; NULL: any */
+    bool has_ended;             /* also the guests without access */
+};
+
+struct guest_list_guest {
+    char *address;
+    const Store__UserRow *row; /* row->guest is set */
+};
+
+/* read_guest() into the arena. */
+int guest_list_row(const struct statedb_view *view, const char *address, struct arena *arena,
+                   const Store__UserRow **ret_row);
+
+/* In the order of their addresses. Returns the count. */
+int guest_list_guests(const struct statedb_view *view, const struct guest_list_filter *filter,
+                      struct arena *arena, struct guest_list_guest **ret_guests);
+
+struct guest_list_invitation {
+    char *id, *room, *sponsor, *note;
+    uint64_t created_us, expires_us;
+    uint64_t until_us; /* the guest's end date */
+};
+
+/* Those that can be accepted at now_us, oldest first. Returns the count. */
+int guest_list_invitations(const struct statedb_view *view,
+                           const struct guest_list_filter *filter, uint64_t now_us,
+                           struct arena *arena, struct guest_list_invitation **ret_invitations);

@@ -1,0 +1,23 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Guests, as an administrator makes and sees them. web/guest_link.py accepts a link."""
+
+import json
+from typing import Any
+
+from server import Server
+
+SETTINGS = {"guests.inviters": "owners", "web.public_url": "https://chat.demo.example"}
+
+
+def ask(node: Server, *words: str) -> dict[str, Any]:
+    """The answer of `presencectl guest WORDS`."""
+    return json.loads(node.ctl("guest", *words, "-o", "json").stdout)
+
+
+def invite(node: Server, room: str, sponsor: str, *options: str) -> str:
+    """Returns the link. The room must be persistent and members-only."""
+    return ask(node, "invite", room, "--sponsor", sponsor, *options)["link"]
+
+
+def shown(node: Server, guest: str) -> dict[str, Any]:
+    return ask(node, "show", guest, "--consistent")
