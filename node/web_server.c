@@ -16,6 +16,7 @@
 #include "node/thread/loop_call.h"
 #include "node/thread/service_thread.h"
 #include "node/web/edge/edge_service.h"
+#include "node/web/guest/guest_routes.h"
 #include "node/web/oauth/oauth_routes.h"
 #include "node/web/scim/scim_routes.h"
 #include "node/web/sso/sso_service.h"
@@ -38,11 +39,17 @@ enum {
 
 /* Both end with NULL. */
 static const struct web_service *const web_main_services[] = {
-    &oauth_routes_service, &epas_routes_service,
-    &axl_routes_service,   &uds_routes_service,
-    &sso_service_routes,   &edge_service_routes,
-    &edge_service_health,  &webhook_routes_service,
-    &scim_routes_service,  NULL,
+    &oauth_routes_service,
+    &epas_routes_service,
+    &axl_routes_service,
+    &uds_routes_service,
+    &sso_service_routes,
+    &edge_service_routes,
+    &edge_service_health,
+    &webhook_routes_service,
+    &scim_routes_service,
+    &guest_routes_service,
+    NULL,
 };
 static const struct web_service *const web_profile_services[] = {
     &profile_file_service,

@@ -15,6 +15,7 @@ import hashlib
 import json
 import os
 import pathlib
+import re
 import shutil
 import subprocess
 import sys
@@ -123,6 +124,11 @@ def chat_files(modules: pathlib.Path) -> dict[str, bytes]:
         f"--define:LANGUAGES={json.dumps([path.stem for path in languages])}",
     )
     files = bundle(modules, CHAT, *scripts, *options)
+    # This one takes what it shares from chat.js, and the page refuses it if their builds differ.
+    shared = ("--external:*/shared", "--external:preact/jsx-runtime")
+    guests = bundle(modules, CHAT, "guests=guest/main.ts", *shared, *options)["guests.js"]
+    imports = rb'from"(\.\./shared|preact/jsx-runtime)"'
+    files["guests.js"] = re.sub(imports, b'from"./chat.js"', guests)
     files |= {f"language-{path.name}": path.read_bytes() for path in languages}
     files |= {name: (CHAT / name).read_bytes() for name in ("manifest.json", "icon.png")}
     emojis = json.loads((modules / "unicode-emoji-json/data-by-emoji.json").read_bytes())

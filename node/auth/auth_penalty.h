@@ -29,6 +29,9 @@
 #define AUTH_PENALTY_FORGET_MS    900000   /* expiry after 15 minutes without a failure */
 #define AUTH_PENALTY_KNOWN_MS     86400000 /* a success is remembered for a day */
 
+/* The account under which wrong links of guests count. No user can have this name. */
+#define AUTH_PENALTY_GUEST_LINKS "guest links"
+
 struct auth_penalty; /* opaque */
 
 struct auth_penalty *auth_penalty_new(void);

@@ -236,6 +236,8 @@ static const Store__Origin *applier_origin(const Store__Command *c)
         return c->upload_grant->origin;
     case STORE__COMMAND__BODY_REVIEW_CHANGE:
         return c->review_change->origin;
+    case STORE__COMMAND__BODY_GUEST_CHANGE:
+        return c->guest_change->origin;
     case STORE__COMMAND__BODY__NOT_SET:
     case STORE__COMMAND__BODY_CLUSTER_INIT:
     case STORE__COMMAND__BODY_NODE_UP:
@@ -278,7 +280,6 @@ static const Store__Origin *applier_origin(const Store__Command *c)
     case STORE__COMMAND__BODY_RETRACTION_STEP:
     case STORE__COMMAND__BODY_UPLOAD_CHANGE:
     case STORE__COMMAND__BODY_WALL_CHANGE:
-    case STORE__COMMAND__BODY_GUEST_CHANGE:
     case STORE__COMMAND__BODY_PROBE_CHANGE:
     case STORE__COMMAND__BODY_OBJECT_CHANGE:
     case STORE__COMMAND__BODY_PEER_CHANGE:

@@ -9,12 +9,11 @@ import pathlib
 import sqlite3
 import subprocess
 import sys
-import uuid
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 from cases import case, expect, wait_for
-from desk import Desk, give
+from desk import Desk
 from server import DOMAIN, PASSWORD
 from slixperson import close as close_server
 from slixperson import friends, server
@@ -22,7 +21,6 @@ from slixperson import friends, server
 ALICE, BOB, ROOM = f"alice@{DOMAIN}", f"bob@{DOMAIN}", f"tea@conference.{DOMAIN}"
 LIMIT_S = 60
 TRY_S = 10
-GAJIM_SCHEMA = 5  # PRAGMA user_version of the settings that Gajim 1.7 reads
 DINO_OMEMO = 2  # in its column `encryption`
 COLOURS = {"alice": "orchid-navy", "bob": "gold-darkgreen"}
 the_desk = None
@@ -50,38 +48,11 @@ async def desk():
         await one["xep_0048"].set_bookmarks(marks, method="xep_0049")
         await one.leave()
     the_desk = Desk(server())
-    start_gajim(the_desk)
+    the_desk.start_gajim("alice", ALICE, PASSWORD.format("alice"), {BOB: "chat", ROOM: "groupchat"})
     the_desk.start_dino("bob", ALICE, DINO_OMEMO)
     wait_for("both online", lambda: {s.get("user") for s in json.loads(server().ctl(
         "session", "list", "-o", "json").stdout).get("sessions", [])} == {ALICE, BOB}, LIMIT_S)
     return the_desk
-
-
-def start_gajim(place):
-    """Alice: an account, her contact and the room in one window."""
-    folder = place.home("alice") / ".config/gajim"
-    folder.mkdir(parents=True)
-    chats = [{"account": "alice", "jid": {"__type": "JID", "value": jid}, "type": kind,
-              "pinned": False, "position": -1} for jid, kind in ((BOB, "chat"), (ROOM, "groupchat"))]
-    rows = {"app": {"remote_control": True, "use_keyring": False, "check_for_update": False,
-                    "plugins_update_check": False, "sounds_on": False, "show_notifications": False,
-                    "show_trayicon": False, "show_subject_on_join": False},
-            "soundevents": {}, "status_presets": {}, "proxies": {},
-            "plugins": {"omemo": {"active": True}},
-            "workspaces": {str(uuid.uuid4()): {"name": "Tea", "color": "rgb(90,60,140)",
-                                               "avatar_sha": "", "chats": chats}}}
-    account = {"account": {"name": "alice", "hostname": DOMAIN, "active": True, "savepass": True,
-                           "password": PASSWORD.format("alice"), "account_label": "Alice"},
-               "contact": {BOB: {"encryption": "OMEMO"}}, "group_chat": {}}
-    with sqlite3.connect(folder / "settings.sqlite") as store:
-        store.execute("CREATE TABLE settings (name TEXT UNIQUE, settings TEXT)")
-        store.execute("CREATE TABLE account_settings (account TEXT UNIQUE, settings TEXT)")
-        store.executemany("INSERT INTO settings VALUES (?, ?)",
-                          [(name, json.dumps(row)) for name, row in rows.items()])
-        store.execute("INSERT INTO account_settings VALUES ('alice', ?)", [json.dumps(account)])
-        store.execute(f"PRAGMA user_version={GAJIM_SCHEMA}")
-    give(place.home("alice"))
-    place.run("alice", "gajim")
 
 
 def dino_has(text):
@@ -92,10 +63,7 @@ def dino_has(text):
 
 def gajim_has(text, chat):
     """What else Gajim has kept with a message of a chat: [(encryption and the like,)]."""
-    path = the_desk.home("alice") / ".local/share/gajim/logs.db"
-    with sqlite3.connect(path, timeout=LIMIT_S) as store:
-        return store.execute("SELECT additional_data FROM logs JOIN jids USING (jid_id) "
-                             "WHERE message = ? AND jid = ?", [text, chat]).fetchall()
+    return the_desk.gajim_has("alice", text, chat)
 
 
 def gajim(method, *words):

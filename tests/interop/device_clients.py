@@ -16,6 +16,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 from cases import case, expect, wait_for
 from company.company_site import ADDRESSES, host
+from company.company_sso import turn_passwords_off
 from company.deployment import ADMIN_PASSWORD, STAFF_DOMAIN, Company
 from console.console_page import log_in
 from desk import NOBODY, Desk
@@ -23,32 +24,13 @@ from login import keycloak
 from sip.sip_site import records
 from sip.softphone import Baresip
 from telephony.provisioning import ctl_json
-from tools.manual import adapted, blocks
 from web import web_client as chat
 from web.browser import Browser
 
 IVAN, JUDY = f"ivan@{STAFF_DOMAIN}", f"judy@{STAFF_DOMAIN}"
-PAGE = "deploy/device-passwords.md#"
 LIMIT_S, END_S = 90, 5
 SECTION = "#device-passwords"
 started = contextlib.ExitStack()
-
-
-def turn_passwords_off(company):
-    """The telephony cluster issues the tokens. The administrator is the recovery account."""
-    machine, t1 = company["keycloak"], company["t1"]
-    keycloak.install()
-    with machine.entered():
-        server = started.enter_context(keycloak.Keycloak(company.site.pki, machine.address))
-        realm = server.add_realm("corp")
-        realm.add_user("ivan", IVAN)
-        realm.connect(t1, "corp")
-    t1.ctl("sso", "update", "--provider", "corp")
-    company.follow(blocks(PAGE + "Allow device passwords")[0], "im1")
-    prepare, turn_off = blocks(PAGE + "Turn passwords off")
-    company.follow(adapted(prepare, {"rescue": "alice"}), "im1")
-    for name in ("im1", "t1"):
-        company.follow(turn_off, name)
 
 
 @functools.cache

@@ -2,12 +2,14 @@
 """A desk with a screen that nobody sees, for graphical clients. They run as an ordinary user, in a
 mount namespace in which the DNS names the server and its authority is trusted: the machine itself
 stays as it is. For root alone."""
+import json
 import os
 import shutil
 import sqlite3
 import subprocess
 import tempfile
 import time
+import uuid
 from pathlib import Path
 
 import cases
@@ -17,6 +19,7 @@ from server import DOMAIN, PASSWORD
 NOBODY = 65534
 PROGRAMS = ("Xvfb", "xdotool", "import", "dnsmasq", "dbus-daemon", "unshare")
 LIMIT_S = 60
+GAJIM_SCHEMA = 5  # PRAGMA user_version of the settings that Gajim 1.7 reads
 SIZE = (960, 600)
 # In the namespace: $1 folder with the files, $2 who to be, $3 another system or "", the command.
 INSIDE = """for file in resolv.conf ssl/certs/ca-certificates.crt; do
@@ -126,6 +129,43 @@ class Desk:
         store.close()
         give(self.home(name) / ".local")
         self.run(name, "dino-im")
+
+    def start_gajim(self, name: str, address: str, password: str, chats: dict[str, str]) -> None:
+        """chats: the open ones, each a "chat", which uses OMEMO, or a "groupchat"."""
+        folder = self.home(name) / ".config/gajim"
+        folder.mkdir(parents=True)
+        opened = [{"account": name, "jid": {"__type": "JID", "value": jid}, "type": kind,
+                   "pinned": False, "position": -1} for jid, kind in chats.items()]
+        rows = {"app": {"remote_control": True, "use_keyring": False, "check_for_update": False,
+                        "plugins_update_check": False, "sounds_on": False,
+                        "show_notifications": False, "show_trayicon": False,
+                        "show_subject_on_join": False},
+                "soundevents": {}, "status_presets": {}, "proxies": {},
+                "plugins": {"omemo": {"active": True}},
+                "workspaces": {str(uuid.uuid4()): {"name": "Tea", "color": "rgb(90,60,140)",
+                                                   "avatar_sha": "", "chats": opened}}}
+        user, _, domain = address.partition("@")
+        account = {"account": {"name": user, "hostname": domain, "active": True, "savepass": True,
+                               "password": password, "account_label": name.title()},
+                   "contact": {jid: {"encryption": "OMEMO"}
+                               for jid, kind in chats.items() if kind == "chat"},
+                   "group_chat": {}}
+        with sqlite3.connect(folder / "settings.sqlite") as store:
+            store.execute("CREATE TABLE settings (name TEXT UNIQUE, settings TEXT)")
+            store.execute("CREATE TABLE account_settings (account TEXT UNIQUE, settings TEXT)")
+            store.executemany("INSERT INTO settings VALUES (?, ?)",
+                              [(key, json.dumps(row)) for key, row in rows.items()])
+            store.execute("INSERT INTO account_settings VALUES (?, ?)", [name, json.dumps(account)])
+            store.execute(f"PRAGMA user_version={GAJIM_SCHEMA}")
+        give(self.home(name))
+        self.run(name, "gajim")
+
+    def gajim_has(self, name: str, text: str, chat: str) -> list[tuple[str]]:
+        """What else Gajim has kept with a message of a chat, such as its encryption."""
+        path = self.home(name) / ".local/share/gajim/logs.db"
+        with sqlite3.connect(path, timeout=LIMIT_S) as store:
+            return store.execute("SELECT additional_data FROM logs JOIN jids USING (jid_id) "
+                                 "WHERE message = ? AND jid = ?", [text, chat]).fetchall()
 
     def xdotool(self, *words):
         return subprocess.run(["xdotool", *map(str, words)], text=True, capture_output=True,

@@ -152,7 +152,8 @@ bool edge_policy_is_public_service(const struct sockaddr_storage *peer, struct s
     for (size_t i = 0; edge_policy_has(peer, EDGE_PUBLIC) && i < COUNT_OF(allowed); i++)
         if (span_has_prefix(path, span_text(allowed[i])))
             return true;
-    return edge_policy_is_health_check(path);
+    return edge_policy_is_health_check(path) ||
+           span_has_prefix(path, SPAN(EDGE_POLICY_GUEST_PATH));
 }
 
 bool edge_policy_is_health_check(struct span path)

@@ -55,12 +55,13 @@ const char *edge_policy_mark_public(const struct statedb_view *view, struct http
                                     struct sockaddr_storage *peer);
 
 #define EDGE_POLICY_HEALTH_PATH "/readyz"
+#define EDGE_POLICY_GUEST_PATH  "/chat/guest/"
 #define EDGE_POLICY_RAFT_PATH   "/readyz/raft"
 #define EDGE_POLICY_OTHER_HOST_TEXT                                                            \
     "This port serves only the host of the setting web.public_url"
 
-/* Whether those listeners pass a request to the web services: the health check for any host,
- * and at the public URL what a browser's login needs. */
+/* Whether those listeners pass a request to the web services: the health check and guests'
+ * links for any host, and at the public URL what a browser's login needs. */
 bool edge_policy_is_public_service(const struct sockaddr_storage *peer, struct span path);
 
 /* Whether the path is that of a load balancer's check. */

@@ -156,6 +156,8 @@ Store__Origin **pending_op_origin(Store__Command *c)
         return &c->upload_grant->origin;
     case STORE__COMMAND__BODY_REVIEW_CHANGE:
         return &c->review_change->origin;
+    case STORE__COMMAND__BODY_GUEST_CHANGE:
+        return &c->guest_change->origin;
     case STORE__COMMAND__BODY_ARCHIVE_PREFS_SET:
         return &c->archive_prefs_set->origin;
     case STORE__COMMAND__BODY_ROOM_ENTER:

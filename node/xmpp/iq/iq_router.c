@@ -9,6 +9,7 @@
 #include "node/xmpp/iq/iq_device_password.h"
 #include "node/xmpp/iq/iq_entity.h"
 #include "node/xmpp/iq/iq_extdisco.h"
+#include "node/xmpp/iq/iq_guest.h"
 #include "node/xmpp/iq/iq_inbox.h"
 #include "node/xmpp/iq/iq_last.h"
 #include "node/xmpp/iq/iq_mam.h"
@@ -65,6 +66,7 @@ static const struct iq_handler {
     {"list", IQ_DEVICE_PASSWORD_NS, IQ_OWN, iq_device_password_handle},
     {"create", IQ_DEVICE_PASSWORD_NS, IQ_OWN, iq_device_password_handle},
     {"revoke", IQ_DEVICE_PASSWORD_NS, IQ_OWN, iq_device_password_handle},
+    {NULL, XMPP_NS_GUEST, IQ_OWN | IQ_GUEST, iq_guest_handle},
     {"prefs", XMPP_NS_MAM, IQ_OWN | IQ_GUEST, iq_mam_prefs_handle},
     {"pubsub", XMPP_NS_PUBSUB, IQ_OWN | IQ_OTHER | IQ_GUEST, iq_pubsub_handle},
     {"pubsub", XMPP_NS_PUBSUB_OWNER, IQ_OWN | IQ_OTHER | IQ_GUEST, iq_pubsub_handle},

@@ -9,6 +9,7 @@
 #include "node/im/room/rooms.h"
 #include "node/xmpp/core/muc_render.h"
 #include "node/xmpp/core/xmpp_session_state.h"
+#include "node/xmpp/iq/iq_guest.h"
 #include "node/xmpp/muc/muc_iq.h"
 #include "node/xmpp/muc/muc_iq_owner.h"
 #include "node/xmpp/pep/pep_batch.h"
@@ -185,6 +186,7 @@ static void disco_room_info(struct xmpp_iq *iq, const Store__RoomRow *row, struc
     const struct muc_info info = {
         .config = &config,
         .has_decisions = read_node_has_level(xmpp_iq_view(iq), LEVEL_ROOM_DECISIONS),
+        .may_invite_guests = iq_guest_may_invite(iq),
         .has_guests = row->guest_count > 0,
         .name = config.name.size ? config.name : iq->to.local,
         .occupant_count = row->occupant_count,
@@ -235,6 +237,8 @@ static void disco_of_room(struct xmpp_iq *iq, enum disco_request request, struct
 
     if (!span_is_none(node) && span_is(node, MUC_INFO_NICK_NODE))
         disco_nick(iq);
+    else if (request == DISCO_ITEMS && span_is(node, XMPP_NS_COMMANDS))
+        iq_guest_list_commands(iq);
     else if ((!span_is_none(node) && !is_of_service) ||
              read_room(xmpp_iq_view(iq), address_bare(&iq->to), &row) != 1 || !row->config)
         xmpp_iq_fail(iq, STANZA_ERROR_ITEM_NOT_FOUND);

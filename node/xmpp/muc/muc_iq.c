@@ -20,6 +20,7 @@
 #include "node/xmpp/core/muc_render.h"
 #include "node/xmpp/core/xmpp_body.h"
 #include "node/xmpp/core/xmpp_session_state.h"
+#include "node/xmpp/iq/iq_guest.h"
 #include "node/xmpp/iq/iq_mam.h"
 #include "node/xmpp/muc/muc_disco.h"
 #include "node/xmpp/muc/muc_dismissal.h"
@@ -457,6 +458,8 @@ static const struct muc_iq_handler {
     {"search", CHANNEL_SEARCH_NS, muc_search_handle, MUC_IQ_SERVICE},
     {"query", XMPP_NS_SEARCH, muc_search_handle_form, MUC_IQ_SERVICE},
     {"vCard", XMPP_NS_VCARD, muc_vcard_handle, MUC_IQ_GUEST},
+    {NULL, XMPP_NS_GUEST, iq_guest_handle, 0},
+    {"command", XMPP_NS_COMMANDS, iq_guest_command, 0},
     {"pins", MUC_PINS_NS, muc_pins_handle, MUC_IQ_GUEST},
     {"query", XMPP_NS_MUC_ADMIN, muc_iq_admin_handle, 0},
     {"query", XMPP_NS_MUC_OWNER, muc_iq_owner_handle, 0},

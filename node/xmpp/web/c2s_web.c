@@ -349,10 +349,10 @@ static void web_serve(struct c2s *c, struct http_exchange *x, struct httpd_relay
         web_discovery_answer(c, &peer, x, false);
     else if (span_is(path, "/.well-known/host-meta.json"))
         web_discovery_answer(c, &peer, x, true);
-    else if (chat_page_has(path))
-        web_page(c, &peer, x);
     else if (relay && edge_policy_is_public_service(&peer, path))
         c->web->relayed = httpd_relay_send(relay, x, body, &peer, web_relay_answered, c);
+    else if (chat_page_has(path))
+        web_page(c, &peer, x);
     else
         http_msg_answer(x, 404, "text/plain", SPAN("Not found.\n"));
 }

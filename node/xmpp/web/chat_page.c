@@ -9,6 +9,7 @@
 #include "cluster/services/config/public_url.h"
 #include "cluster/services/directory/topology.h"
 #include "cluster/services/edge/edge_policy.h"
+#include "cluster/services/guest/guest_plan.h"
 #include "cluster/services/oauth/oauth_keys.h"
 #include "cluster/services/object/object_store.h"
 #include "cluster/services/push/push_device.h"
@@ -225,6 +226,8 @@ static void chat_answer_site(const struct c2s_config *config, const struct chat_
         settings->upload_max ? "true" : "false", settings->has_rooms ? "true" : "false",
         settings->has_rooms && settings->rooms_create == CLUSTER_SETTINGS_CREATE_ALL ? "true"
                                                                                      : "false");
+    strbuf_printf(&out, "\"hasGuests\":%s,",
+                  guest_plan_rules(im_view(config->im)).is_on ? "true" : "false");
     strbuf_add_text(&out, "\"meetingUrl\":");
     chat_write_string(&out, span_text(settings->meeting_url));
     strbuf_printf(&out, ",\"hasPrivateFiles\":%s,",

@@ -95,6 +95,10 @@ struct xml_node *muc_info_room(struct arena *arena, const struct muc_info *info)
     muc_info_options(arena, query, info->config);
     if (info->has_decisions)
         muc_info_feature(arena, query, ROOM_CHANGES_NS);
+    if (info->may_invite_guests) {
+        muc_info_feature(arena, query, XMPP_NS_GUEST "#invite");
+        muc_info_feature(arena, query, XMPP_NS_COMMANDS);
+    }
     if (info->has_guests)
         muc_info_feature(arena, query, XMPP_NS_GUEST "#present");
     xml_node_add(query, muc_info_form(arena, info));

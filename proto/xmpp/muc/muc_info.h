@@ -23,6 +23,7 @@ struct muc_info {
     size_t avatar_count;
     bool has_decisions; /* the extensions of ROOM_CHANGES_NS */
     bool has_guests;
+    bool may_invite_guests; /* the requester; also by an ad-hoc command */
 };
 
 /* `<query/>` of disco#info of a room, with the form muc#roominfo. */

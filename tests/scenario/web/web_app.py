@@ -24,6 +24,7 @@ from messages.push_providers import Providers
 from people import condition
 from server import DOMAIN, PASSWORD, Server, openssl
 from telephony.provisioning import ctl_json
+from web import guest_link
 from web import web_client as chat
 from web.browser import Browser, Page
 from wire import Wire, signed_in
@@ -213,6 +214,27 @@ def the_server_refuses_calls_that_are_turned_off() -> None:
     expect(offer(AUDIO.replace("rtp:1", "file-transfer:5")) == "service-unavailable")
     node().ctl("setting", "set", "calls.enabled", "true")
     wait_for("calls", lambda: offer(AUDIO) == "service-unavailable", 60)
+
+
+@case
+def a_guests_closed_page_is_notified() -> None:
+    own, sender = Subscription(), signed_in(node(), "sender")
+    room = occupant.create(sender, persistentroom=1, membersonly=1)
+    guest_link.allow(node())
+    link = sender.ask("<invite xmlns='urn:presenced:guest:0'/>", "set", room)[0].get("link")
+    node().reset("web.public_url")
+    with browser().open_url("about:blank") as page:
+        subscription = json.dumps({"endpoint": own.endpoint, "keys": own.keys})
+        page.beforeLoad(f"({SUBSCRIBE})({subscription})")
+        page.visit(link)
+        page.click("#kept")
+        own.user = guest_link.accept_on(page, "Kim")
+        wait_for("the registration", own.resources, 60)
+        page.visit("about:blank")
+        occupant.say(sender, room, "Are you there, Kim (guest)?")
+        push = own.next_push()
+        expect((push["type"], push["sender"]) == ("mention", f"{room}/Owner"), push)
+    node().reset("guests.inviters")
 
 
 @case

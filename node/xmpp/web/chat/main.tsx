@@ -3,8 +3,8 @@
 import { render } from "preact";
 import { deleteOldDatabases } from "./connection/account";
 import { t } from "./i18n";
-import { preloadScript } from "./state/call_media";
 import { startPush } from "./state/push";
+import { preloadScripts } from "./state/scripts";
 import { startSession } from "./state/session";
 import { onChange } from "./state/store";
 import { watchUpgrades } from "./state/upgrade";
@@ -18,16 +18,21 @@ import "./style/conversation.css";
 import "./style/dialogs.css";
 import "./style/call.css";
 
+export * from "./shared";
+
 document.title = t("Chat");
 deleteOldDatabases().catch(() => {});
 const page = document.body.appendChild(
   Object.assign(document.createElement("div"), { id: "page" }),
 );
 watchLinks();
-startSession(await logIn(page));
-startPush();
-watchUpgrades();
-onChange(preloadScript);
-onChange(updateBadge);
-onChange(() => render(<App />, page));
-render(<App />, page);
+// Not awaited: the login may load guests.js, which can run only after this module has ended.
+void logIn(page).then((stream) => {
+  startSession(stream);
+  startPush();
+  watchUpgrades();
+  onChange(preloadScripts);
+  onChange(updateBadge);
+  onChange(() => render(<App />, page));
+  render(<App />, page);
+});

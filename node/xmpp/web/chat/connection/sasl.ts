@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // SASL2 (XEP-0388) with an access token, a FAST token (XEP-0484) or a password.
 import { t } from "../i18n";
-import { localOf } from "../model/jid";
+import { isGuestAddress, localOf } from "../model/jid";
 import { type Account, base64, Refused, saveAccount, withTokens } from "./account";
 import { refresh } from "./oauth";
 import type { Socket } from "./socket";
@@ -15,6 +15,12 @@ const SCRAM = {
   "SCRAM-SHA-256": Strophe.SASLSHA256,
   "SCRAM-SHA-1": Strophe.SASLSHA1,
 };
+
+export class AccessEnded extends Refused {
+  constructor() {
+    super(t("Your guest access has ended. The person who invited you can tell you more."));
+  }
+}
 
 /** RFC 5801, 4 */
 function saslName(name: string): string {
@@ -40,6 +46,7 @@ async function exchange(
     const reply = await socket.expect(["success", "failure", "challenge"]);
     if (reply.localName === "success") return reply;
     if (child(reply, "temporary-auth-failure")) throw new Error("temporary-auth-failure");
+    if (child(reply, "account-disabled") && isGuestAddress(socket.jid)) throw new AccessEnded();
     if (reply.localName === "failure") return undefined;
     socket.send(
       `<response ${SASL2}>${base64(await respond(atob(reply.textContent)))}</response>`,

@@ -34,6 +34,7 @@ interface Site {
   hasUploads: boolean;
   hasRooms: boolean;
   mayCreateRooms: boolean;
+  hasGuests: boolean;
   hasPrivateFiles: boolean;
   /** With "{id}" for a new meeting's name; empty if there is no such service. */
   meetingUrl?: string;

@@ -11,7 +11,10 @@ export class Socket {
   private isClosed = false;
   private wake = () => {};
 
-  private constructor(readonly server: string) {
+  private constructor(
+    readonly server: string,
+    readonly jid: string,
+  ) {
     this.socket = new WebSocket(`wss://${server}/xmpp-websocket`, "xmpp");
     this.socket.onclose = () => this.close();
     this.socket.onmessage = ({ data }: MessageEvent<string>) => {
@@ -22,7 +25,7 @@ export class Socket {
 
   /** Resolves once the stream's features have arrived. */
   static async open(server: string, jid: string, signal: AbortSignal): Promise<Socket> {
-    const self = new Socket(server);
+    const self = new Socket(server, jid);
     const [to, from] = [jid.replace(/.*@/, ""), jid].map((text) => Strophe.xmlescape(text));
     signal.onabort = () => self.close();
     self.socket.onopen = () =>

@@ -29,7 +29,7 @@ export interface Listener {
   /** A session has begun: the first, or one in place of a session that could not be resumed. */
   started(): void;
   resumed(): void;
-  refused(): void;
+  refused(error: Refused): void;
   /** The last chance to send. */
   closing(): void;
 }
@@ -154,7 +154,7 @@ export class Stream {
       } catch (error) {
         if (error instanceof Refused) {
           this.isEnded = true;
-          return listener.refused();
+          return listener.refused(error);
         }
       }
       listener.changed();

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // User Data Services: the home cluster, the service profile and the password.
 import { t } from "../i18n";
+import { isGuestAddress } from "../model/jid";
 import { type Account, base64, type Cluster, Refused } from "./account";
 import { translateReason } from "./refusals";
 import {
@@ -150,8 +151,10 @@ function peerChatUrl({ home, unreachable, publicUrl, webUrl }: Lookup): string {
   return `${origin}/chat/`;
 }
 
-/** A name that no cluster knows is taken as the IM address. */
+/** A name that no cluster knows is taken as the IM address. A guest has only a password, and only here. */
 export async function discover(name: string): Promise<Discovery> {
+  const address = (name.includes("@") ? name : `${name}@${site.domain}`).toLowerCase();
+  if (isGuestAddress(address)) return { jid: address, clusters: [] };
   const [telephony, { found, ...own }] = await Promise.all([
     findTelephonyCluster(name),
     ask(site.nodes, site.nodes.map(serviceUrl), name),
@@ -167,8 +170,7 @@ export async function discover(name: string): Promise<Discovery> {
     silent,
   );
   return {
-    jid:
-      found?.imAddress ?? (name.includes("@") ? name : `${name}@${site.domain}`).toLowerCase(),
+    jid: found?.imAddress ?? address,
     clusters,
     central,
     issuer,

@@ -19,6 +19,7 @@ export const NS = {
   discoInfo: "http://jabber.org/protocol/disco#info",
   displayed: "urn:xmpp:mds:displayed:0",
   fallback: "urn:xmpp:fallback:0",
+  guest: "urn:presenced:guest:0",
   hints: "urn:xmpp:hints",
   idle: "urn:xmpp:idle:1",
   jingle: "urn:xmpp:jingle:1",

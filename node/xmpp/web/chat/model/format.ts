@@ -60,6 +60,11 @@ export function fileSize(bytes: number, locale: string): string {
 }
 
 /** The first letters of the first and last word; of a Korean name, the given name. */
+/** A guest's nickname, for a place that has a label "Guest". */
+export function withoutMark(nick: string): string {
+  return nick.replace(/ \(guest\)$/, "");
+}
+
 export function initials(name: string): string {
   if (/^[가-힣] ?[가-힣]{1,3}$/.test(name)) return name.slice(-2).trim();
   const letters = name

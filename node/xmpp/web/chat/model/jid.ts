@@ -17,6 +17,11 @@ export function localOf(jid: string): string {
   return bare(jid).replace(/@.*/, "");
 }
 
+/** The form of the addresses that the server gives guests. */
+export function isGuestAddress(jid = ""): boolean {
+  return /^guest-[0-9a-f]{12}(@|$)/.test(jid);
+}
+
 /** Whether typed text is a user's or a room's bare address. */
 export function isAddress(text: string): boolean {
   return /^[^\s"&'/:<>@]+@[^\s"&'/:<>@]+\.[^\s"&'/:<>@.]+$/.test(text);

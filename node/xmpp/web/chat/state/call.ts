@@ -11,13 +11,14 @@ import { type CallSignal, RING_MS } from "../model/call";
 import { bare } from "../model/jid";
 import { beginSharing } from "../model/sharing";
 import { alertMissedCall, playSound } from "./alerts";
-import { loadScript, openDevice, openScreen, readIceServers, ring } from "./call_media";
+import { openDevice, openScreen, readIceServers, ring } from "./call_media";
 import { explain, iq, newId, NoAnswer, quietly, report, send, stream } from "./client";
 import { conversationOf } from "./conversation";
 import { refresh } from "./inbox";
 import { nameOf } from "./people";
 import { INBOX, stateOf } from "./presence";
 import { isSilenced, setOnCall } from "./status";
+import { loadScript } from "./scripts";
 import { changed, changedNow, toast } from "./store";
 import { openConversation } from "./view";
 import { CALL_TAG, closeNotifications, mayPlay, notify } from "./worker";
@@ -183,7 +184,7 @@ export class Call {
 
   private async prepare(picture: Picture): Promise<void> {
     if (picture === "screen") await this.toggle(picture); // browsers allow it only right after the click
-    const [{ Session }, iceServers] = await Promise.all([loadScript(), readIceServers()]);
+    const [{ Session }, iceServers] = await Promise.all([loadScript("call"), readIceServers()]);
     this.relays = iceServers.filter(({ credential }) => credential).map(({ urls }) => urls);
     if (site.isRelayOnly && this.relays.length === 0) throw new Refused(this.connectionProblem);
     await this.tryOpen("microphone");

@@ -1,43 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-// What a call needs besides its signalling: devices, the ring tone, STUN and TURN servers, and call.js.
+// What a call needs besides its signalling: devices, the ring tone, and STUN and TURN servers.
 import type * as Script from "../call/session";
 import { Refused } from "../connection/account";
-import { site } from "../connection/site";
 import { attribute, child, children, stx } from "../connection/xml";
 import { t } from "../i18n";
 import { domain, iq } from "./client";
-import { list } from "./inbox";
 import { mayPlay } from "./worker";
 
-declare const BUILD: string;
-
-const PRELOAD_MS = 10_000;
 const RING_PERIOD_MS = 3000;
-
-let failedLoads = 0;
-let isPreloaded = false;
-
-/** The browser remembers a failed import, so each new attempt has another URL. */
-export async function loadScript(): Promise<typeof Script> {
-  const url = `./call.js?${failedLoads}`;
-  const script = (await import(url).catch(() => undefined)) as typeof Script | undefined;
-  if (script?.build === BUILD) return script;
-  failedLoads++;
-  if (script) throw new Refused(t("The chat was updated. Reload the page to make calls."));
-  if (failedLoads === 1) return loadScript(); // it may have been the preload that failed
-  throw new Refused(`${t("These servers cannot be reached:")} ${location.host}`);
-}
-
-/** Without a load balancer, the node that served the page may be down when a call comes. */
-export function preloadScript(): void {
-  if (isPreloaded || !list.isLoaded || !site.hasCalls || site.isPublic) return;
-  isPreloaded = true;
-  const link = Object.assign(document.createElement("link"), {
-    rel: "modulepreload",
-    href: "call.js?0",
-  });
-  setTimeout(() => document.head.append(link), PRELOAD_MS);
-}
 
 /** XEP-0215 */
 export async function readIceServers(): Promise<(RTCIceServer & { urls: string })[]> {

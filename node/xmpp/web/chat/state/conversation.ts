@@ -4,7 +4,7 @@ import { t } from "../i18n";
 import { Counter } from "../model/counter";
 import type { Message } from "../model/fold";
 import { indexOf, type Item, ME } from "../model/item";
-import { bare, localOf, resourceOf } from "../model/jid";
+import { bare, isGuestAddress, localOf, resourceOf } from "../model/jid";
 import type { Chosen } from "../model/mentions";
 import { type Page, Timeline } from "../model/timeline";
 import { readOne, readPage } from "./archive";
@@ -287,5 +287,5 @@ export function conversationOf({ jid, kind }: Address): Conversation {
 /** The author's name: the directory's if the address is known. */
 export function authorName({ jid, nick }: Pick<Item, "jid" | "nick">): string {
   const name = jid ? nameOf(jid) : "";
-  return (name === jid ? nick : name) || nick || name;
+  return (name === jid || isGuestAddress(jid) ? nick : name) || nick || name;
 }

@@ -12,9 +12,10 @@ import {
   textOf,
 } from "../connection/xml";
 import { t } from "../i18n";
-import { domainOf } from "../model/jid";
+import { domainOf, isGuestAddress } from "../model/jid";
 import { matches, type Named } from "../model/mentions";
 import { domain, hasCondition, insist, iq, me, quietly } from "./client";
+import { guest } from "./guest";
 import { contacts } from "./roster";
 import { batched, changed } from "./store";
 
@@ -87,7 +88,8 @@ const fetchWanted = batched(0, () => {
 
 /** What is known now. The rest is fetched. */
 export function person(jid: string): Person {
-  if (!asked.has(jid) && jid.includes("@")) {
+  if (guest && jid === me) return { ...NOBODY, name: guest.name };
+  if (!asked.has(jid) && jid.includes("@") && hasProfile(jid)) {
     asked.add(jid);
     wanted.add(jid);
     fetchWanted();
@@ -106,6 +108,16 @@ export function isServer(jid: string): boolean {
   return jid === domain || jid === site.domain;
 }
 
+/** Guests have no profile, and see none. Only those with one can be written to. */
+export function hasProfile(jid?: string): jid is string {
+  return jid !== undefined && !guest && !isServer(jid) && !isGuestAddress(jid);
+}
+
+/** A guest has no name but the nickname in a room. */
+export function noteNick(jid: string | undefined, name: string): void {
+  if (name && isGuestAddress(jid)) people.set(jid!, { ...NOBODY, name });
+}
+
 export function nameOf(jid: string): string {
   return isServer(jid)
     ? t("Announcements")
@@ -115,7 +127,7 @@ export function nameOf(jid: string): string {
 /** The name by which others know the user. */
 export async function ownName(): Promise<string> {
   asked.add(me);
-  await fetchPeople([me]).catch(() => {});
+  if (!guest) await fetchPeople([me]).catch(() => {});
   return person(me).name;
 }
 
@@ -130,9 +142,11 @@ export async function isNobody(jid: string): Promise<boolean> {
   return !found || found.hasAttribute("unknown");
 }
 
-/** False for a user of another server. */
+/** False for a guest, and for a user of another server. */
 export function isColleague(jid: string): boolean {
-  return domainOf(jid) === domain || directoryDomains.has(domainOf(jid));
+  return (
+    !isGuestAddress(jid) && (domainOf(jid) === domain || directoryDomains.has(domainOf(jid)))
+  );
 }
 
 /** From presence (XEP-0153). */

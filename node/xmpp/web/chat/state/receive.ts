@@ -265,8 +265,12 @@ function noteOwnDismissal({ self, nick }: Room, title: string, presence: Element
 
 function receiveRoomPresence(room: Room, presence: Element): void {
   const conversation = conversations.get(room.jid);
+  const rank = room.self?.affiliation;
   if (conversation) noteOwnDismissal(room, conversation.title, presence);
-  if (!receiveOccupant(room, presence) || !conversation) return;
+  const isRemoved = receiveOccupant(room, presence);
+  // The room's features depend on the user's rank.
+  if (rank && room.self && rank !== room.self.affiliation) quietly(loadInfo(room));
+  if (!isRemoved || !conversation) return;
   flushOutbox();
   if (room.condition === "wait") rejoinLater(conversation);
   else quietly(refresh(room.jid));

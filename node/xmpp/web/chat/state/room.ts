@@ -14,6 +14,8 @@ import {
 import { t } from "../i18n";
 import { bare, domainOf, localOf, resourceOf } from "../model/jid";
 import { explain, iq, me, NoAnswer, send, StanzaError } from "./client";
+import { guest } from "./guest";
+import { noteNick } from "./people";
 import { INBOX, ownPayload, readState, type State } from "./presence";
 import { changed } from "./store";
 
@@ -27,6 +29,7 @@ export interface Occupant {
   jid?: string;
   affiliation: string;
   role: string;
+  isGuest: boolean;
   state: State;
 }
 
@@ -105,9 +108,17 @@ export class Room {
   }
 
   get mayInvite(): boolean {
-    if (this.isAdmin) return true;
+    if (this.isAdmin || guest) return !guest;
     const isAllowed = !!this.info && (!this.isPrivate || this.info.isInviteFree);
     return isAllowed && !!this.self && this.self.role !== "visitor";
+  }
+
+  get hasGuests(): boolean {
+    return this.info?.features.has(`${NS.guest}#present`) === true;
+  }
+
+  get mayInviteGuests(): boolean {
+    return this.info?.features.has(`${NS.guest}#invite`) === true;
   }
 
   get isAdmin(): boolean {
@@ -320,8 +331,12 @@ export function receiveOccupant(room: Room, presence: Element): boolean {
     jid,
     affiliation: attribute(item, "affiliation"),
     role: attribute(item, "role"),
+    isGuest: children(child(presence, "hats")).some(
+      (hat) => attribute(hat, "uri") === NS.guest,
+    ),
     state: readState(presence),
   });
+  noteNick(jid, nick);
   if (jid && occupantId) room.addresses.set(occupantId, jid);
   if (isOwn) {
     Object.assign(room, { phase: "in", nick, ownOccupantId: occupantId });

@@ -6,8 +6,9 @@ import { t } from "../i18n";
 import { bare } from "../model/jid";
 import { explain, hasCondition, iq, newId, NoAnswer, send, StanzaError } from "./client";
 import { conversationOf } from "./conversation";
+import { guest } from "./guest";
 import { sendInvitation } from "./outbox";
-import { nameOf } from "./people";
+import { nameOf, noteNick } from "./people";
 import { loadInfo, type Room } from "./room";
 import { changed } from "./store";
 
@@ -75,6 +76,7 @@ async function readList({ jid }: Room, affiliation: Affiliation): Promise<Elemen
 }
 
 export async function loadMembers(room: Room): Promise<void> {
+  if (guest) return;
   const kinds: Affiliation[] = ["owner", "admin", "member"];
   if (room.isAdmin) kinds.push("outcast");
   if (room.isAdmin && room.hasDecisions) kinds.push("none");
@@ -86,6 +88,7 @@ export async function loadMembers(room: Room): Promise<void> {
         .map((item) => [jidOf(item), attribute(item, name)] as const)
         .filter(([, value]) => value && value !== "none"),
     );
+  for (const [jid, nick] of column("nick")) noteNick(jid, nick);
   room.members = column("affiliation");
   room.roles = column("role");
   room.removed = new Set(

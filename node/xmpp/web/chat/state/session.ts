@@ -3,6 +3,7 @@
 // contacts, the list, the rooms and the open conversation from the server again.
 import { forgetAccount, load, logouts, returnToLogin } from "../connection/account";
 import { keepFresh, requireNewLogin, revoke } from "../connection/oauth";
+import { AccessEnded } from "../connection/sasl";
 import type { Stream } from "../connection/stream";
 import { changePassword } from "../connection/uds";
 import { NS, stx } from "../connection/xml";
@@ -24,6 +25,7 @@ import {
   typedFields,
 } from "./drafts";
 import { followFailover } from "./files";
+import { assumeGuest, guest, loadAccess } from "./guest";
 import { checkIdle, watchIdle } from "./idle";
 import { list, loadList, onDegraded, onPeerUnreachable, onRefreshed, refresh } from "./inbox";
 import { followEntry, joinRooms } from "./membership";
@@ -37,6 +39,7 @@ import { endPush } from "./push";
 import { receive } from "./receive";
 import { forgetOccupancy } from "./room";
 import { loadBlocked, loadRoster, requests } from "./roster";
+import { loadScript } from "./scripts";
 import { announce, forgetAnnounced, isAnnounced } from "./status";
 import { batched, changed, onChange } from "./store";
 import { followHistory, loadOpen, readIfSeen, view } from "./view";
@@ -88,7 +91,9 @@ export function signInAgain(): Promise<void> {
 
 /** The server ends the user's sessions as the change succeeds. */
 export function changeOwnPassword(current: string, next: string): Promise<void> {
-  const change = changePassword(stream.account.home!, current, next);
+  const change = guest
+    ? loadScript("guests").then((script) => script.changePassword(current, next))
+    : changePassword(stream.account.home!, current, next);
   passwordChange = change.then(
     () => leave(t("Your password was changed. Sign in again.")),
     () => {},
@@ -121,7 +126,7 @@ function catchUp(): void {
     () => view.open && !view.open.isListed && quietly(refresh(view.open.jid)),
   );
   void keepTrying(joinRooms);
-  quietly(loadAnnouncements());
+  if (!guest) quietly(loadAnnouncements());
   if (!view.open?.room || list.isDegraded) void loadOpen();
 }
 
@@ -156,16 +161,25 @@ async function begin(): Promise<void> {
   refreshPeople();
   for (const { counter, room } of conversations.values())
     if (room?.isLocal !== false) counter.forgetPosition(); // no server has that of another's room
-  quietly(iq("set", me, stx`<enable xmlns="${NS.carbons}"/>`));
-  quietly(loadBlocked());
-  quietly(loadServerFeatures());
-  void keepTrying(loadRoster);
+  if (guest) await keepTrying(loadAccess);
+  if (!guest) {
+    quietly(iq("set", me, stx`<enable xmlns="${NS.carbons}"/>`));
+    quietly(loadBlocked());
+    quietly(loadServerFeatures());
+    void keepTrying(loadRoster);
+  }
   await keepTrying(loadPreferences); // they have the status
   if (session !== sessionNumber) return;
   announce(true);
   flushOutbox();
   catchUp();
   updateSubscriptions();
+}
+
+export function whyEnded(error: Error): string {
+  return error instanceof AccessEnded
+    ? error.message
+    : t("Your session has ended. Sign in again.");
 }
 
 export function hasUnsaved(): boolean {
@@ -175,6 +189,8 @@ export function hasUnsaved(): boolean {
 /** next: connected. */
 export function startSession(next: Stream): void {
   keepFresh(next.account);
+  assumeGuest(next.account.jid);
+  addEventListener("focus", () => quietly(loadAccess())); // the sponsor may have moved the date
   onRefreshed(followEntry);
   onPeerUnreachable(batched(3 * RETRY_MS, () => quietly(joinRooms())));
   onDegraded(followQuorum);
@@ -220,7 +236,6 @@ export function startSession(next: Stream): void {
       catchUp();
     },
     closing: flushPositions,
-    refused: () =>
-      void passwordChange.then(() => leave(t("Your session has ended. Sign in again."))),
+    refused: (error) => void passwordChange.then(() => leave(whyEnded(error))),
   });
 }

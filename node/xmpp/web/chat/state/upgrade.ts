@@ -24,8 +24,9 @@ async function check(): Promise<void> {
   if (next) {
     const { push, hasCalls, isRelayOnly, company, logo, meetingUrl } = next;
     Object.assign(site, { push, hasCalls, isRelayOnly, company, logo, meetingUrl });
-    const { hasUploads, hasRooms, mayCreateRooms } = next;
-    if (next.build === BUILD) Object.assign(site, { hasUploads, hasRooms, mayCreateRooms });
+    const { hasUploads, hasRooms, mayCreateRooms, hasGuests } = next;
+    if (next.build === BUILD)
+      Object.assign(site, { hasUploads, hasRooms, mayCreateRooms, hasGuests });
     isOutdated = next.build !== BUILD;
     if (isOutdated && !isBusy()) return location.reload();
     changed();

@@ -8,6 +8,7 @@ import { resourceOf } from "../model/jid";
 import { spoken } from "../state/alerts";
 import { calls } from "../state/call";
 import { me, stream } from "../state/client";
+import { guest } from "../state/guest";
 import { list, listed } from "../state/inbox";
 import { person } from "../state/people";
 import { farewell } from "../state/session";
@@ -77,11 +78,12 @@ function Welcome() {
     <main class="welcome">
       <Brand />
       <h1>{name ? t("Welcome, {0}", name) : t("Welcome")}</h1>
-      <p>{t("Choose a conversation, or start a new one.")}</p>
+      {!guest && <p>{t("Choose a conversation, or start a new one.")}</p>}
       <div class="starts">
         {starts.map(
           ([isOffered, Icon, title, text, action]) =>
-            isOffered && (
+            isOffered &&
+            !guest && (
               <button onClick={action}>
                 <span class="emblem">
                   <Icon />

@@ -2,7 +2,7 @@
 // Photos, initials and states.
 import { Hash, Megaphone, Users } from "lucide-preact";
 import { useEffect } from "preact/hooks";
-import { colorIndex, initials } from "../model/format";
+import { colorIndex, initials, withoutMark } from "../model/format";
 import { resourceOf } from "../model/jid";
 import type { Conversation } from "../state/conversation";
 import { isColleague, isServer, nameOf, photoOf } from "../state/people";
@@ -37,7 +37,7 @@ export function Avatar({ jid, name = nameOf(jid ?? ""), size = "medium", state }
   return (
     <span
       class={`avatar ${size} color-${colorIndex(jid ?? name, COLORS)}`}
-      data-initials={photo ? "" : initials(name)}
+      data-initials={photo ? "" : initials(withoutMark(name))}
       aria-hidden
     >
       {photo && <img src={photo} alt="" />}

@@ -3,7 +3,7 @@
 import { Paperclip, Pencil, Reply, SendHorizontal, Smile, Type, X } from "lucide-preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { site } from "../connection/site";
-import { t } from "../i18n";
+import { locale, t } from "../i18n";
 import {
   applyStyle,
   asBlock,
@@ -12,6 +12,7 @@ import {
   type Edit,
   type Style,
 } from "../model/editing";
+import { fullTime } from "../model/format";
 import { moveChosen } from "../model/mentions";
 import { writeTable } from "../model/table";
 import { summarize } from "../state/alerts";
@@ -19,6 +20,7 @@ import { newId } from "../state/client";
 import { authorName, type Conversation } from "../state/conversation";
 import { beginWriting, reviseReply, saveDrafts } from "../state/drafts";
 import { sendFiles } from "../state/files";
+import { guest } from "../state/guest";
 import { lengthProblem, sendText, sendTyping } from "../state/outbox";
 import { preferences, setPreferences } from "../state/preferences";
 import { changedNow, toast } from "../state/store";
@@ -290,6 +292,13 @@ export function Composer({ conversation }: { conversation: Conversation }) {
   return (
     <div class="composer-frame">
       {completion.list}
+      {(guest ? guest.until > 0 : room?.hasGuests) && (
+        <p id="guest-notice" class="warning" role="status">
+          {guest
+            ? t("Your guest access ends on {0}.", fullTime(guest.until, locale()))
+            : t("Guests from outside the organization read this room.")}
+        </p>
+      )}
       <div class="composer">
         <Additions conversation={conversation} />
         <TooLong

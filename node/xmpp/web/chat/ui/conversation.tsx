@@ -26,12 +26,14 @@ import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { site } from "../connection/site";
 import { t } from "../i18n";
 import { telUrl } from "../model/format";
+import { isGuestAddress } from "../model/jid";
 import { levelOf } from "../state/alerts";
 import { hasAnnouncements } from "../state/announcements";
 import { me, quietly, report } from "../state/client";
 import { loadPins } from "../state/collections";
 import type { Conversation, Options } from "../state/conversation";
 import { conversationsWithWork, discardDraft, hasDraft } from "../state/drafts";
+import { guest } from "../state/guest";
 import { setOptions } from "../state/inbox";
 import { describeInvitation, enter, joinAndKeep, openRoom } from "../state/membership";
 import { sendText } from "../state/outbox";
@@ -197,6 +199,7 @@ function openItems(conversation: Conversation): MenuItems {
   const { room, kind } = conversation;
   return [
     Boolean(site.meetingUrl) &&
+      !guest &&
       !obstacle(conversation) && {
         label: t("Start a meeting"),
         icon: Presentation,
@@ -305,6 +308,8 @@ function obstacle(
 ): [text: string, verb?: string, action?: () => void] | undefined {
   const { jid, kind, room } = conversation;
   if (kind === "announcement") return [t("Nobody reads replies to announcements.")];
+  if (kind === "chat" && isGuestAddress(jid))
+    return [t("A guest can be reached only in a room.")];
   if (blocked.has(jid))
     return [
       t("You have blocked {0}.", conversation.title),

@@ -7,6 +7,7 @@ import { t } from "../i18n";
 import { isAddress } from "../model/jid";
 import { matches } from "../model/mentions";
 import { report } from "../state/client";
+import { guest } from "../state/guest";
 import { listed } from "../state/inbox";
 import { type FoundRoom, openRoom, searchRooms } from "../state/membership";
 import { nameOf, person, searchPeople } from "../state/people";
@@ -31,7 +32,7 @@ export function focusFinder(): void {
 
 /** Contacts at once, and then the directory's answer. A whole address stands for itself. */
 export function usePeople(typed: string) {
-  const text = typed.trim();
+  const text = guest ? "" : typed.trim();
   const {
     data = [],
     problem,
@@ -115,9 +116,10 @@ export function Finder({ children }: { children: ComponentChildren }) {
   const text = typed.trim();
   const [isForMessages, setForMessages] = useState(false);
   const people = usePeople(text);
+  const label = guest ? t("Search messages") : t("Search people and rooms");
   const { data: found = [], isLoading } = useRequest(
     text,
-    () => (text ? findRooms(text) : Promise.resolve([])),
+    () => (text && !guest ? findRooms(text) : Promise.resolve([])),
     true,
   );
   const own = text
@@ -151,8 +153,8 @@ export function Finder({ children }: { children: ComponentChildren }) {
           value={typed}
           maxLength={100}
           autocomplete="off"
-          placeholder={t("Search people and rooms")}
-          aria-label={t("Search people and rooms")}
+          placeholder={label}
+          aria-label={label}
           aria-keyshortcuts="Control+K"
           aria-expanded={count > 0}
           aria-controls={count > 0 ? "found" : undefined}
@@ -230,7 +232,9 @@ export function Finder({ children }: { children: ComponentChildren }) {
               ) : (
                 <Empty icon={SearchX} title={t("No person or room was found.")}>
                   <p>{t("Press Enter to search all messages.")}</p>
-                  <p>{t("Try the beginning of a name, a number, or a whole address.")}</p>
+                  {!guest && (
+                    <p>{t("Try the beginning of a name, a number, or a whole address.")}</p>
+                  )}
                 </Empty>
               ))}
           </div>

@@ -7,6 +7,7 @@ import { summarize } from "../state/alerts";
 import { newId } from "../state/client";
 import { type Conversation, conversationOf } from "../state/conversation";
 import { copyOf } from "../state/files";
+import { guest } from "../state/guest";
 import { enter } from "../state/membership";
 import { forwardedText, lengthProblem, sendText } from "../state/outbox";
 import { forwardFile } from "../state/posts";
@@ -35,7 +36,7 @@ export function showForward(from: Conversation, message: Message): void {
       submit={(value, data) => submit(value("comment"), pickedIn(data))}
     >
       <p class="quote">{summarize(message)}</p>
-      <Picker label={t("People and rooms")} isRequired hasRooms />
+      <Picker label={guest ? t("Rooms") : t("People and rooms")} isRequired hasRooms />
       <Field label={t("Comment (optional)")} name="comment" maxLength={1000} />
     </FormDialog>
   ));

@@ -10,6 +10,7 @@ import { readMessage } from "../state/archive";
 import { findRingingCall } from "../state/call_receive";
 import { me, quietly, report } from "../state/client";
 import { conversationOf, conversations } from "../state/conversation";
+import { guest, secretIn, withGuests } from "../state/guest";
 import { list, refresh } from "../state/inbox";
 import { acceptInvitation, openRoom } from "../state/membership";
 import type { Address } from "../state/parse";
@@ -69,7 +70,11 @@ async function openRoomLink({ jid, id }: Link): Promise<void> {
 async function openLink(text: string): Promise<void> {
   if (text === "call") return findRingingCall();
   if (/^file:[0-9a-f]{32}%2F/.test(text)) return showFile(decodeIfValid(text.slice(5)));
+  const secret = secretIn(text);
+  if (secret !== undefined) return withGuests((script) => script.openLink(secret));
   const link = readLink(text);
+  if (guest && link && !rooms.has(link.jid))
+    throw new Refused(t("As a guest, you can use only the rooms to which you were invited."));
   if (!link) throw new Refused(t("This link names no person or room."));
   if (link.isRoom || rooms.has(link.jid) || domainOf(link.jid) === SERVICE)
     return openRoomLink(link);
@@ -110,6 +115,8 @@ export function watchLinks(): void {
     hasPending = false;
     const text = take<string>("link");
     if (text) report(openLink(text));
+    const room = take<string>("accepted");
+    if (room) withGuests((script) => script.showAccess(room));
   });
   addEventListener("click", (event) => {
     const text = (event.target as Element).closest("a")?.href.replace(PAGE, "");

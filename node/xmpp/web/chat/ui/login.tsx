@@ -5,6 +5,7 @@ import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import {
   type Account,
   forgetAccount,
+  load,
   loadAccount,
   logouts,
   Refused,
@@ -20,7 +21,10 @@ import { basic, discover, type Discovery, readUser } from "../connection/uds";
 import { language, languageName, languages, setLanguage, t } from "../i18n";
 import { explain } from "../state/client";
 import { forgetOtherDrafts, storedLeftovers } from "../state/drafts";
+import { secretIn } from "../state/guest";
 import { endPush } from "../state/push";
+import { loadScript } from "../state/scripts";
+import { whyEnded } from "../state/session";
 import { Unreachable } from "./banner";
 import { Farewell } from "./farewell";
 import { Brand, updateBadge } from "./installed";
@@ -40,7 +44,7 @@ async function connect(account: Account, password?: string): Promise<Stream> {
 }
 
 /** XMPP has the last word on the password, so UDS may be unreachable. */
-async function connectWithPassword(
+export async function connectWithPassword(
   { jid, clusters, central }: Discovery,
   password: string,
   isKept: boolean,
@@ -73,11 +77,50 @@ async function route(
   if (found.peerUrl) {
     const link = take<string>("link");
     return void location.assign(
-      `${found.peerUrl}?${new URLSearchParams({ address })}${link ? `#${link}` : ""}`,
+      `${found.peerUrl}?${new URLSearchParams({ address })}${link && !secretIn(link) ? `#${link}` : ""}`,
     );
   }
   if (found.issuer) return void (await oauth.begin(found.jid, found.issuer, address, isKept));
   return found;
+}
+
+export function StayChoice() {
+  return (
+    <label class="choice">
+      <input id="kept" name="kept" type="checkbox" />
+      <span>
+        {t("Stay signed in")}
+        <small>{t("In all tabs, until you log out. Not for shared computers.")}</small>
+      </span>
+    </label>
+  );
+}
+
+/** switched: gets the problem, if the language cannot be loaded. */
+export function LoginFoot({ switched }: { switched: (problem: string) => void }) {
+  const switchLanguage = async (next: string) => {
+    localStorage.setItem("language", next);
+    const failure = await setLanguage(next).then(() => "", explain);
+    document.title = t("Chat");
+    switched(failure);
+  };
+  return (
+    <p>
+      <select
+        id="language"
+        aria-label={t("Language")}
+        value={language}
+        onChange={(event) => void switchLanguage(event.currentTarget.value)}
+      >
+        {languages.map((one) => (
+          <option value={one} lang={one}>
+            {languageName(one)}
+          </option>
+        ))}
+      </select>
+      <a href="licenses.txt">{t("Licences")}</a>
+    </p>
+  );
 }
 
 function LoginForm({ notice, done }: { notice: string; done: (stream: Stream) => void }) {
@@ -118,12 +161,6 @@ function LoginForm({ notice, done }: { notice: string; done: (stream: Stream) =>
       throw answer.unreachable;
     });
   };
-  const switchLanguage = async (next: string) => {
-    localStorage.setItem("language", next);
-    const failure = await setLanguage(next).then(() => "", explain);
-    document.title = t("Chat");
-    setOutcome({ problem: failure, isBusy });
-  };
   return (
     <main id="login">
       <form ref={form} onSubmit={submit}>
@@ -159,13 +196,7 @@ function LoginForm({ notice, done }: { notice: string; done: (stream: Stream) =>
             />
           </label>
         )}
-        <label class="choice">
-          <input id="kept" name="kept" type="checkbox" />
-          <span>
-            {t("Stay signed in")}
-            <small>{t("In all tabs, until you log out. Not for shared computers.")}</small>
-          </span>
-        </label>
+        <StayChoice />
         <button type="submit" class="button primary" disabled={isBusy}>
           {found ? t("Sign in") : t("Continue")}
         </button>
@@ -183,21 +214,7 @@ function LoginForm({ notice, done }: { notice: string; done: (stream: Stream) =>
         )}
         {site.loginNotice && <small id="login-notice">{site.loginNotice}</small>}
       </form>
-      <p>
-        <select
-          id="language"
-          aria-label={t("Language")}
-          value={language}
-          onChange={(event) => void switchLanguage(event.currentTarget.value)}
-        >
-          {languages.map((one) => (
-            <option value={one} lang={one}>
-              {languageName(one)}
-            </option>
-          ))}
-        </select>
-        <a href="licenses.txt">{t("Licences")}</a>
-      </p>
+      <LoginFoot switched={(failure) => setOutcome({ problem: failure, isBusy })} />
     </main>
   );
 }
@@ -241,8 +258,7 @@ async function restore(page: HTMLElement, account: Account): Promise<Stream> {
       await stream.connect();
       return stream;
     } catch (error) {
-      if (error instanceof Refused)
-        throw new Refused(t("Your session has ended. Sign in again."));
+      if (error instanceof Refused) throw new Refused(whyEnded(error));
       render(<Connecting servers={stream.unreachable} logOut={logOut} />, page);
       await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
     }
@@ -276,8 +292,15 @@ export async function logIn(page: HTMLElement): Promise<Stream> {
     void endPush(false);
     updateBadge(0);
   }
-  return (
-    stream ??
-    new Promise((resolve) => render(<LoginForm notice={notice} done={resolve} />, page))
-  );
+  // A link that is pasted into this tab does not load the page again.
+  addEventListener("hashchange", () => !stream && secretIn(load("link")) && location.reload());
+  const secret = secretIn(load("link"));
+  if (!stream && secret !== undefined)
+    stream = await loadScript("guests").then(
+      (script) => script.showLink(page, secret),
+      (error) => void (notice = explain(error)),
+    );
+  return (stream ??= await new Promise<Stream>((resolve) =>
+    render(<LoginForm notice={notice} done={resolve} />, page),
+  ));
 }

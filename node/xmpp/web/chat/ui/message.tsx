@@ -19,9 +19,9 @@ import {
 import { useState } from "preact/hooks";
 import { locale, t } from "../i18n";
 import { type Message, referenceOf, tally } from "../model/fold";
-import { clockTime, fullTime } from "../model/format";
+import { clockTime, fullTime, withoutMark } from "../model/format";
 import { type Item, ME } from "../model/item";
-import { localOf } from "../model/jid";
+import { isGuestAddress, localOf } from "../model/jid";
 import { findKeywords, findNames } from "../model/mentions";
 import { summarize } from "../state/alerts";
 import { me, report } from "../state/client";
@@ -30,7 +30,7 @@ import { beginWriting } from "../state/drafts";
 import { acceptInvitation } from "../state/membership";
 import { ownGroups, ownNames } from "../state/mentions";
 import { discard, isInOutbox, retry, sendRetraction, toggleReaction } from "../state/outbox";
-import { isServer } from "../state/people";
+import { hasProfile } from "../state/people";
 import { hasFiles, takePost } from "../state/posts";
 import { preferences } from "../state/preferences";
 import { reportMessage } from "../state/reporting";
@@ -130,12 +130,11 @@ function Actions({ conversation, message, mayWrite }: Props) {
           action: () => markUnread(conversation, stanzaId),
         },
       ...(stanzaId ? collectionItems(conversation, stanzaId, mayWrite) : []),
-      jid !== undefined &&
-        !isServer(jid) && {
-          label: t("Show the profile"),
-          icon: Contact,
-          action: () => showCard(jid),
-        },
+      hasProfile(jid) && {
+        label: t("Show the profile"),
+        icon: Contact,
+        action: () => showCard(jid),
+      },
       stanzaId !== undefined && copyLinkItem(conversation, stanzaId),
       "-",
       author !== ME &&
@@ -323,6 +322,27 @@ export function TopicRow({ message }: { message: Message }) {
   );
 }
 
+function Author({
+  conversation: { room },
+  message: { jid, nick = "" },
+  name,
+}: Props & { name: string }) {
+  if (jid ? isGuestAddress(jid) : room?.occupants.get(nick)?.isGuest)
+    return (
+      <>
+        <span class="author">{withoutMark(name)}</span>
+        <span class="tag">{t("Guest")}</span>
+      </>
+    );
+  return hasProfile(jid) ? (
+    <button class="author" tabIndex={-1} onClick={() => showCard(jid)}>
+      {name}
+    </button>
+  ) : (
+    <span class="author">{name}</span>
+  );
+}
+
 export function MessageRow({ isContinued, ...props }: Props & { isContinued: boolean }) {
   const { conversation, message } = props;
   const { jid, time, author, kind, delivery, stanzaId, isMention } = message;
@@ -370,13 +390,7 @@ export function MessageRow({ isContinued, ...props }: Props & { isContinued: boo
           <span class="unseen">{name}</span>
         ) : (
           <div class="byline">
-            {jid && !isServer(jid) ? (
-              <button class="author" tabIndex={-1} onClick={() => showCard(jid)}>
-                {name}
-              </button>
-            ) : (
-              <span class="author">{name}</span>
-            )}
+            <Author {...props} name={name} />
             {stamp}
           </div>
         )}

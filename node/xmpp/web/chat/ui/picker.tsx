@@ -7,6 +7,7 @@ import { isAddress } from "../model/jid";
 import { matches } from "../model/mentions";
 import { me } from "../state/client";
 import { conversations } from "../state/conversation";
+import { guest } from "../state/guest";
 import { listed } from "../state/inbox";
 import { isNobody, nameOf } from "../state/people";
 import { nameWithAddress } from "../state/room_admin";
@@ -26,7 +27,7 @@ function chipOf(jid: string, chosen: string[]): string {
 /** A whole address is offered only once the server has said that somebody may have it. */
 function useRealPeople(typed: string): ReturnType<typeof usePeople> {
   const people = usePeople(typed);
-  const address = isAddress(typed.trim()) ? typed.trim().toLowerCase() : "";
+  const address = !guest && isAddress(typed.trim()) ? typed.trim().toLowerCase() : "";
   const { data, isLoading, problem } = useRequest(
     address,
     async () => address && !(await isNobody(address)) && address,

@@ -5,6 +5,7 @@ import { locale, t } from "../i18n";
 import { clockTime } from "../model/format";
 import type { MemberChanges } from "../model/item";
 import { authorName } from "../state/conversation";
+import { hasProfile } from "../state/people";
 import { nameWithAddress } from "../state/room_admin";
 
 function describe({ type, team, ...user }: MemberChanges["list"][number]): string {
@@ -12,7 +13,7 @@ function describe({ type, team, ...user }: MemberChanges["list"][number]): strin
     return type === "added"
       ? t("The team {0} was added.", team)
       : t("The team {0} was removed.", team);
-  const name = user.jid ? nameWithAddress(user.jid) : authorName(user);
+  const name = hasProfile(user.jid) ? nameWithAddress(user.jid) : authorName(user);
   const texts: Record<string, string | undefined> = {
     added: t("{0} was added.", name),
     removed: t("{0} was removed.", name),

@@ -9,12 +9,15 @@ import {
   Settings,
   Trash2,
   UserPlus,
+  Users,
 } from "lucide-preact";
 import { useState } from "preact/hooks";
 import { Refused } from "../connection/account";
+import { site } from "../connection/site";
 import { t } from "../i18n";
 import { me, report } from "../state/client";
 import { type Conversation, conversations } from "../state/conversation";
+import { guest, withGuests } from "../state/guest";
 import { createRoom, leaveRoom, openRoom, saveBookmark, whyStaying } from "../state/membership";
 import { person } from "../state/people";
 import { changeNick, type Room } from "../state/room";
@@ -227,12 +230,24 @@ export function roomMenu(conversation: Conversation): MenuItems {
       icon: UserPlus,
       action: () => showAddPeople(room),
     },
+    room.mayInviteGuests && {
+      label: t("Invite a guest"),
+      icon: UserPlus,
+      action: () => withGuests((script) => script.showInvite(room)),
+    },
+    room.isAdmin &&
+      (room.hasGuests || (site.hasGuests && room.isLocal && room.isPrivate)) && {
+        label: t("Guests"),
+        icon: Users,
+        action: () => withGuests((script) => script.showGuests(room)),
+      },
     room.mayChangeTopic && {
       label: t("Change the topic"),
       icon: MessageSquareText,
       action: () => show(topic),
     },
     isIn &&
+      !guest &&
       !room.info?.features.has("muc_nonanonymous") && {
         label: t("Change my nickname"),
         icon: AtSign,

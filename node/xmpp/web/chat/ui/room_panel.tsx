@@ -18,8 +18,12 @@ import {
 } from "lucide-preact";
 import { useEffect, useState } from "preact/hooks";
 import { t } from "../i18n";
+import { withoutMark } from "../model/format";
+import { isGuestAddress } from "../model/jid";
 import { me, quietly, report } from "../state/client";
 import { authorName, type Conversation } from "../state/conversation";
+import { guest, withGuests } from "../state/guest";
+import { hasProfile } from "../state/people";
 import type { State } from "../state/presence";
 import type { Room } from "../state/room";
 import {
@@ -49,6 +53,7 @@ interface Member {
   role?: string;
   state?: State;
   isRemoved?: boolean;
+  isGuest?: boolean;
 }
 
 /** XEP-0045, 8.2, 8.4 and 9.6 */
@@ -72,6 +77,7 @@ function roleItems(room: Room, member: Member, name: string): MenuItems {
     role === "participant" &&
       rank < ownRank && { label: t("Forbid to write"), icon: MicOff, action: set("visitor") },
     room.isAdmin &&
+      !member.isGuest &&
       (role === "moderator"
         ? { label: t("Revoke the moderator role"), icon: ShieldOff, action: set("participant") }
         : { label: t("Make moderator"), icon: Shield, action: set("moderator") }),
@@ -94,7 +100,7 @@ function roleItems(room: Room, member: Member, name: string): MenuItems {
 
 function affiliationItems(
   room: Room,
-  { jid, affiliation, isRemoved }: Member,
+  { jid, affiliation, isRemoved, isGuest }: Member,
   name: string,
 ): MenuItems {
   const isOwner = room.self?.affiliation === "owner";
@@ -107,7 +113,7 @@ function affiliationItems(
   const set = (next: Affiliation) => () => report(setAffiliation(room, [jid], next));
   if (affiliation === "outcast")
     return [{ label: t("Lift the ban"), icon: Ban, action: set("none") }];
-  const mayPromote = isOwner && !isRemoved && jid.includes("@");
+  const mayPromote = isOwner && !isRemoved && !isGuest && jid.includes("@");
   const removal = room.isPrivate
     ? t("{0} will no longer be a member. Only an owner or admin can undo that.", name)
     : t(
@@ -115,11 +121,12 @@ function affiliationItems(
         name,
       );
   return [
-    affiliation !== "member" && {
-      label: isRemoved ? t("Add again") : t("Make member"),
-      icon: User,
-      action: set("member"),
-    },
+    affiliation !== "member" &&
+      !isGuest && {
+        label: isRemoved ? t("Add again") : t("Make member"),
+        icon: User,
+        action: set("member"),
+      },
     mayPromote &&
       affiliation !== "admin" && { label: t("Make admin"), icon: Shield, action: set("admin") },
     mayPromote &&
@@ -158,7 +165,7 @@ function MemberRow({
   isTabStop: boolean;
   hasNamesake: boolean;
 }) {
-  const { jid, nick, affiliation, role } = member;
+  const { jid, nick, affiliation, role, isGuest } = member;
   const name = authorName(member);
   const fullName = jid ? nameWithAddress(jid) : name;
   const state = useWatchedState(affiliation === "outcast" ? undefined : jid) ?? member.state;
@@ -170,36 +177,38 @@ function MemberRow({
     openConversation(
       jid ? { jid, kind: "chat" } : { jid: `${room.jid}/${nick}`, kind: "private" },
     );
+  const items: MenuItems = [
+    hasProfile(jid) && {
+      label: t("Show the profile"),
+      icon: Contact,
+      action: () => showCard(jid),
+    },
+    !guest && !isGuest && { label: t("Send a message"), icon: MessageSquare, action: write },
+    "-",
+    ...roleItems(room, member, fullName),
+    "-",
+    ...affiliationItems(room, member, fullName),
+  ];
+  const hasMenu = items.some((item) => typeof item === "object");
+  const hasCard = jid === me && !guest;
   const menu = (anchor: HTMLElement) =>
-    jid === me
-      ? showCard(me)
-      : showMenu(anchor, name, [
-          jid !== undefined && {
-            label: t("Show the profile"),
-            icon: Contact,
-            action: () => showCard(jid),
-          },
-          { label: t("Send a message"), icon: MessageSquare, action: write },
-          "-",
-          ...roleItems(room, member, fullName),
-          "-",
-          ...affiliationItems(room, member, fullName),
-        ]);
+    hasCard ? showCard(me) : hasMenu && showMenu(anchor, name, items);
   return (
     <li>
       <button
         class="row"
         data-jid={jid}
         tabIndex={isTabStop ? 0 : -1}
-        aria-haspopup={jid === me ? "dialog" : "menu"}
+        aria-haspopup={hasCard ? "dialog" : hasMenu && "menu"}
         onClick={(event) => menu(event.currentTarget)}
       >
         <Avatar jid={jid} name={name} state={state} />
         <span class="lines">
-          <strong>{name}</strong>
+          <strong>{isGuest ? withoutMark(name) : name}</strong>
           {hasNamesake && <small>{jid ?? nick}</small>}
           <StateText state={state} />
         </span>
+        {isGuest && <span class="tag">{t("Guest")}</span>}
         {tag && <span class="tag">{tag}</span>}
       </button>
     </li>
@@ -221,7 +230,13 @@ function membersOf(room: Room): Member[] {
     .map((jid) => {
       const affiliation = members.get(jid) ?? "none";
       const role = roleOfAbsent(room, jid, affiliation);
-      return { jid, affiliation, role, isRemoved: removed.has(jid) };
+      return {
+        jid,
+        affiliation,
+        role,
+        isRemoved: removed.has(jid),
+        isGuest: isGuestAddress(jid),
+      };
     })
     .filter(({ affiliation, role, isRemoved }) => affiliation !== "none" || role || isRemoved);
   const byRank = (a: Member, b: Member) =>
@@ -277,6 +292,14 @@ export function RoomPanel({ conversation }: { conversation: Conversation }) {
           </button>
         )}
       </div>
+      {room.mayInviteGuests && (
+        <button class="row" onClick={() => withGuests((script) => script.showInvite(room))}>
+          <span class="avatar medium square tint-0">
+            <UserPlus />
+          </span>
+          {t("Invite a guest")}
+        </button>
+      )}
       <ul id="members" onKeyDown={(event) => moveFocus(event, ".row")}>
         {members.slice(0, limit).map((member, index) => (
           <MemberRow

@@ -7,6 +7,7 @@ import { resourceOf } from "../model/jid";
 import type { Found } from "../state/archive";
 import { me, quietly } from "../state/client";
 import { authorName, type Conversation, conversations } from "../state/conversation";
+import { guest } from "../state/guest";
 import { listed } from "../state/inbox";
 import { loadInfo } from "../state/room";
 import { loadMembers } from "../state/room_admin";
@@ -117,7 +118,7 @@ export function SearchFilters({
         <option value="">{t("From anybody")}</option>
         <option value={me}>{t("From me")}</option>
         <Options choices={sendersIn(query, found)} />
-        {(!conversation || (room && !hidesAddresses(conversation))) && (
+        {!guest && (!conversation || (room && !hidesAddresses(conversation))) && (
           <option value={OTHER}>{t("Somebody else…")}</option>
         )}
       </select>

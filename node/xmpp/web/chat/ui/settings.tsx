@@ -5,6 +5,7 @@ import { Refused } from "../connection/account";
 import { language, languageName, languages, t } from "../i18n";
 import { playSound } from "../state/alerts";
 import { me, report, stream } from "../state/client";
+import { guest } from "../state/guest";
 import { askIdlePermission, idlePermission } from "../state/idle";
 import { isFixed, nameOf, person, savePhoto, saveProfile } from "../state/people";
 import {
@@ -41,7 +42,7 @@ function PasswordDialog() {
       verb={t("Change password")}
       submit={(_, data) => submit(data)}
     >
-      <p>{t("A new password also ends all your device passwords.")}</p>
+      {!guest && <p>{t("A new password also ends all your device passwords.")}</p>}
       {field(t("Current password"), "current-password")}
       {field(t("New password"), "new-password")}
       {field(t("Repeat the new password"), "new-password")}
@@ -80,6 +81,7 @@ function ProfileDialog() {
 function Account() {
   const chooser = useRef<HTMLInputElement>(null);
   const { home, canChangePassword } = stream.account;
+  const hasPassword = guest ?? (home && canChangePassword);
   const choose = (file?: File) =>
     file &&
     report(
@@ -104,21 +106,23 @@ function Account() {
           }}
         />
         <p class="answers">
-          <button class="button small" data-first onClick={() => chooser.current!.click()}>
-            {t("Change photo")}
-          </button>
-          {!PROFILE.every(isFixed) && (
+          {!guest && (
+            <button class="button small" data-first onClick={() => chooser.current!.click()}>
+              {t("Change photo")}
+            </button>
+          )}
+          {!guest && !PROFILE.every(isFixed) && (
             <button class="button small" onClick={() => show(() => <ProfileDialog />)}>
               {t("Edit the profile")}
             </button>
           )}
-          {home && canChangePassword && (
+          {hasPassword && (
             <button class="button small" onClick={() => show(() => <PasswordDialog />)}>
               {t("Change password")}
             </button>
           )}
         </p>
-        {!(home && canChangePassword) && (
+        {!hasPassword && (
           <small>
             {t("Your password is managed by your organization and cannot be changed here.")}
           </small>
@@ -254,7 +258,7 @@ function Settings() {
         <QuietHoursSettings />
         <AutomaticAway />
         <BrowserSettings />
-        <DevicePasswordSettings />
+        {!guest && <DevicePasswordSettings />}
         <section>
           <h3 class="caption">{t("Appearance")}</h3>
           <Choice<Preferences["theme"]>
@@ -292,7 +296,7 @@ function Settings() {
             {t(
               "Ctrl+K searches. Alt+↑ and Alt+↓ change the conversation. ↑ edits your last message.",
             )}{" "}
-            {t("Alt+Shift+A answers a call.")}{" "}
+            {!guest && t("Alt+Shift+A answers a call.")}{" "}
             <a href="licenses.txt" target="_blank">
               {t("Licences")}
             </a>

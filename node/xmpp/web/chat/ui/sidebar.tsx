@@ -29,6 +29,7 @@ import { me, report, stream } from "../state/client";
 import { authorName, type Conversation } from "../state/conversation";
 import { conversationsWithWork } from "../state/drafts";
 import { uploads } from "../state/files";
+import { guest, withGuests } from "../state/guest";
 import { askIdlePermission, idlePermission } from "../state/idle";
 import { list, listed, loadList, loadNextPage, unreadTotal } from "../state/inbox";
 import { declineInvitation, describeInvitation, openRoom } from "../state/membership";
@@ -61,6 +62,17 @@ function showOwnMenu(anchor: HTMLElement): void {
     ...statusItems(),
     "-",
     { label: t("Saved messages"), icon: Bookmark, action: showSaved },
+    guest
+      ? {
+          label: t("Your guest access"),
+          icon: Users,
+          action: () => withGuests((script) => script.showAccess()),
+        }
+      : site.hasGuests && {
+          label: t("My guests"),
+          icon: Users,
+          action: () => withGuests((script) => script.showGuests()),
+        },
     { label: t("Settings"), icon: Settings, action: showSettings },
     { label: t("Log out"), icon: LogOut, action: () => void askAndLogOut() },
   ]);
@@ -104,7 +116,7 @@ function Head() {
           <span class="state">{[describe(state), ...ownNotes()].join(" · ")}</span>
         </span>
       </button>
-      <IconButton icon={SquarePen} label={t("New")} hasMenu onClick={showNew} />
+      {!guest && <IconButton icon={SquarePen} label={t("New")} hasMenu onClick={showNew} />}
     </div>
   );
 }
@@ -292,7 +304,7 @@ function Conversations() {
       </Problem>
       {all.length === 0 && !list.problem && (
         <Empty icon={MessagesSquare} title={t("No conversations yet")}>
-          <p>{t("Search for a colleague above to start one.")}</p>
+          {!guest && <p>{t("Search for a colleague above to start one.")}</p>}
         </Empty>
       )}
       <ul id="conversations" onKeyDown={(event) => moveFocus(event, ".row")}>
@@ -370,7 +382,7 @@ export function Sidebar() {
               </span>
             )}
           </button>
-          <button {...tabOf("contacts")}>{t("Contacts")}</button>
+          {!guest && <button {...tabOf("contacts")}>{t("Contacts")}</button>}
           <button {...tabOf("mentions")}>
             {t("Mentions")}
             {mentions > 0 && (

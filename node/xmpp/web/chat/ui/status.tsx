@@ -5,6 +5,7 @@ import { useRef, useState } from "preact/hooks";
 import { Refused } from "../connection/account";
 import { t } from "../i18n";
 import { me } from "../state/client";
+import { guest } from "../state/guest";
 import { preferences, setPreferences, type Status } from "../state/preferences";
 import { activityOf, describe, showName, stateOf } from "../state/presence";
 import { chosenStatus, sessionState } from "../state/status";
@@ -141,6 +142,10 @@ export function statusItems(): MenuItems {
     },
     "-",
     ...preferences.savedStatuses.map(itemOf),
-    { label: t("Status message"), icon: Pencil, action: () => show(() => <StatusDialog />) },
+    !guest && {
+      label: t("Status message"),
+      icon: Pencil,
+      action: () => show(() => <StatusDialog />),
+    },
   ];
 }
