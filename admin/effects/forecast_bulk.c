@@ -19,17 +19,20 @@
 #include "replication/read/read_device_password.h"
 
 /* What a job takes from a user. Each includes the one before it. */
-enum tally_loss { TALLY_NOTHING, TALLY_DEVICES, TALLY_ACCESS };
+enum tally_loss { TALLY_NOTHING, TALLY_IM, TALLY_ACCESS };
 
 struct tally {
     struct forecast *forecast;
     size_t device_count; /* of users */
+    size_t guest_count;
 };
 
 static void tally_add(struct tally *t, const char *user, enum tally_loss loss)
 {
-    if (loss >= TALLY_DEVICES)
+    if (loss >= TALLY_IM) {
         t->device_count += forecast_user_devices(t->forecast, user, false) > 0;
+        t->guest_count += forecast_user_guests(t->forecast, user, NULL);
+    }
     if (loss == TALLY_ACCESS)
         lockout_set_role(&t->forecast->lockout, span_text(user), RPC_ROLE_UNSET);
 }
@@ -40,6 +43,10 @@ static void tally_end(const struct tally *t)
         (void)RPC_EFFECT(t->forecast->call, WARNING, NULL,
                          "this ends the device passwords of %zu user%s permanently",
                          t->device_count, t->device_count == 1 ? "" : "s");
+    if (t->guest_count > 0)
+        (void)RPC_EFFECT(t->forecast->call, WARNING, "presencectl guest list",
+                         "this ends the access of %zu guest%s of these users", t->guest_count,
+                         t->guest_count == 1 ? "" : "s");
 }
 
 /* ---- Updates by a query ----------------------------------------------------------------- */
@@ -53,7 +60,7 @@ static enum tally_loss tally_loss_of_update(const Admin__UpdateUsersRequest *r)
     return (forecast_names(r->fields, r->n_fields, "im_enabled") && !r->values->im_enabled) ||
                    (forecast_names(r->fields, r->n_fields, "home_cluster") &&
                     !r->values->home_cluster)
-               ? TALLY_DEVICES
+               ? TALLY_IM
                : TALLY_NOTHING;
 }
 
@@ -96,7 +103,7 @@ static enum tally_loss tally_loss_of_cell(const char *column, const char *cell)
     if (strcmp(column, "disabled") == 0)
         return flag == 1 ? TALLY_ACCESS : TALLY_NOTHING;
     if (strcmp(column, "im_enabled") == 0 || strcmp(column, "home_cluster") == 0)
-        return flag == 0 ? TALLY_DEVICES : TALLY_NOTHING;
+        return flag == 0 ? TALLY_IM : TALLY_NOTHING;
     return TALLY_NOTHING;
 }
 

@@ -7,6 +7,7 @@
 #include "base/util/cleanup.h"
 #include "cluster/services/directory/directory_account.h"
 #include "cluster/services/directory/directory_user.h"
+#include "cluster/services/guest/guest_list.h"
 #include "cluster/services/object/object_edit.h"
 #include "presenced/admin/v1/admin.rpc.h"
 #include "presenced/admin/v1/directory.rpc.h"
@@ -16,6 +17,22 @@
 #include "proto/rpc/object/object_value.h"
 #include "replication/read/read.h"
 #include "replication/read/read_device_password.h"
+
+enum { ACCOUNT_GUESTS_NAMED = 5 };
+
+size_t forecast_user_guests(const struct forecast *f, const char *user, struct strbuf *names)
+{
+    CLEANUP(arena_wipe) struct arena arena = {0};
+    struct guest_list_guest *guests = NULL;
+    const int count = guest_list_guests(f->view, &(struct guest_list_filter){.sponsor = user},
+                                        &arena, &guests);
+
+    for (int i = 0; names && i < MIN(count, ACCOUNT_GUESTS_NAMED); i++)
+        strbuf_printf(names, "%s%s", i ? ", " : "", guests[i].row->guest->name);
+    if (names && count > ACCOUNT_GUESTS_NAMED)
+        strbuf_add_text(names, ", ...");
+    return (size_t)MAX(count, 0);
+}
 
 size_t forecast_user_devices(const struct forecast *f, const char *user, bool is_sip)
 {
@@ -47,8 +64,20 @@ static void account_ends_devices(struct forecast *f, const char *user)
                          "this ends the device passwords of %s (%zu) permanently", user, count);
 }
 
+static void account_ends_guests(struct forecast *f, const char *user)
+{
+    CLEANUP(strbuf_done) struct strbuf names = {0};
+    const size_t count = forecast_user_guests(f, user, &names);
+
+    if (count > 0 && account_is_within_role(f, user))
+        (void)RPC_EFFECT(f->call, WARNING, "presencectl guest update GUEST --sponsor USER",
+                         "this ends the access of the guests of %s (%zu): %s", user, count,
+                         names.data);
+}
+
 static void account_ends_access(struct forecast *f, const char *user)
 {
+    account_ends_guests(f, user);
     account_ends_devices(f, user);
     if (account_is_within_role(f, user))
         lockout_set_role(&f->lockout, span_text(user), RPC_ROLE_UNSET);
@@ -141,8 +170,10 @@ static bool account_move(struct forecast *f)
     if (directory_user_find(f->view,
                             span_text(RPC_CALL_REQUEST(f->call, Admin__MoveUserRequest)->user),
                             &f->call->arena, &entry) == 1 &&
-        account_is_within_role(f, entry->address))
+        account_is_within_role(f, entry->address)) {
+        account_ends_guests(f, entry->address);
         lockout_set_role(&f->lockout, span_text(entry->address), RPC_ROLE_UNSET);
+    }
     return true;
 }
 
@@ -214,10 +245,16 @@ static bool account_update_entry(struct forecast *f)
         return true;
     account_changes_login(f, user, r);
     const size_t phone_count = forecast_user_devices(f, user->address, true);
-    if (forecast_names(r->fields, r->n_fields, "disabled") && next->disabled)
+    const bool is_disabled =
+        forecast_names(r->fields, r->n_fields, "disabled") && next->disabled;
+    const bool loses_im =
+        (forecast_names(r->fields, r->n_fields, "im_enabled") && !next->im_enabled) ||
+        (forecast_names(r->fields, r->n_fields, "home_cluster") && !next->home_cluster);
+    if (loses_im && !is_disabled)
+        account_ends_guests(f, user->address);
+    if (is_disabled)
         account_ends_access(f, user->address);
-    else if ((forecast_names(r->fields, r->n_fields, "im_enabled") && !next->im_enabled) ||
-             (forecast_names(r->fields, r->n_fields, "home_cluster") && !next->home_cluster) ||
+    else if (loses_im ||
              (forecast_names(r->fields, r->n_fields, "password") && next->password[0]))
         account_ends_devices(f, user->address);
     else if (phone_count > 0 && forecast_names(r->fields, r->n_fields, "address") &&

@@ -145,10 +145,11 @@ static void roster_link_next(struct rpc_call *call)
 static void admin_roster_link(struct rpc_call *call, const Admin__LinkRosterRequest *request)
 {
     const char *user = directory_account_existing(call, request->user);
-    if (!user)
+    if (!directory_account_unless_guest(call, user, "contacts"))
         return;
     const char *contact = directory_account_colleague(call, request->contact);
-    if (!contact || !roster_accepts_groups(call, request->groups, request->n_groups))
+    if (!directory_account_unless_guest(call, contact, "contacts") ||
+        !roster_accepts_groups(call, request->groups, request->n_groups))
         return;
     if (span_is(span_text(user), contact)) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, "name two users",

@@ -168,6 +168,21 @@ verbs, _COMMAND_ *--help* a command's options, and *--help-all* every command.
 *user show* _USER_ [--entry]
 	Show whether a user can log in and if not why, with the user's devices, rooms and recent logins on all nodes.
 
+*guest invite* _ROOM_ --sponsor _USER_ [--until _TIME_] [--note _TEXT_]
+	Make a link that admits one guest to a room.
+
+*guest invitations* [_ROOM_] [--sponsor _USER_], *guest revoke* _ID_
+	List the links that can still be used, or make one useless.
+
+*guest list* [_ROOM_] [--sponsor _USER_] [--all], *guest show* _GUEST_
+	List the guests, with --all also those without access, or show one.
+
+*guest extend* _GUEST_ [--until _TIME_], *guest update* _GUEST_ --sponsor _USER_
+	Move the end date, or name another sponsor. Access that has lapsed comes back.
+
+*guest end* _GUEST_ [--yes]
+	End a guest's access for good.
+
 *login list* [--user _USER_] [--failed] [--address _ADDRESS_] [--limit _NUMBER_]
 	List the recent logins and failures of all nodes, also those under unknown names.
 

@@ -197,6 +197,8 @@ static void person_print(const person_details *p)
     char time[CLI_OUTPUT_CELL];
 
     person_line("user", user->user);
+    if (user->is_guest)
+        person_line("guest", "yes; presencectl guest show has the rooms, sponsor and end date");
     person_line("state", p->login->state);
     person_line("login", p->login->text);
     person_line("next step", p->login->hint);

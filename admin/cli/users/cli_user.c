@@ -297,6 +297,8 @@ static int cli_user_count(struct cli_command *command)
     (void)printf("registered  %llu\ndisabled    %llu\nonline      %llu\nactive      %llu\n",
                  (unsigned long long)counts->registered, (unsigned long long)counts->disabled,
                  (unsigned long long)counts->online, (unsigned long long)counts->active);
+    if (counts->guests > 0)
+        (void)printf("guests      %llu\n", (unsigned long long)counts->guests);
     return CLI_EXIT_OK;
 }
 

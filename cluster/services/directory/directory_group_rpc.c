@@ -175,7 +175,8 @@ static void group_assigned(struct rpc_call *call, const Store__Result *result)
 static void directory_group_rpc_assign(struct rpc_call *call,
                                        const Admin__AssignContactGroupRequest *request)
 {
-    const char *user = directory_account_existing(call, request->user);
+    const char *user = directory_account_unless_guest(
+        call, directory_account_existing(call, request->user), "contacts");
     const struct group_target *target =
         user ? group_find(call, request->name, request->directory) : NULL;
     Store__RosterSet set = STORE__ROSTER_SET__INIT;

@@ -156,14 +156,16 @@ static void team_changed(struct rpc_call *call, const Store__Result *result)
                       result->reason, home[0] ? ": " : "", home);
     } else if (result->outcome == STORE__RESULT__OUTCOME__REFUSED) {
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "presencectl user show USER",
-                      "a user is already in the maximum number of teams; nothing was changed");
+                      "a user %s; nothing was changed",
+                      refusal_of(result) == REFUSAL_GUEST
+                          ? "is a guest, who joins no team"
+                          : "is already in the maximum number of teams");
     } else if (result->outcome == STORE__RESULT__OUTCOME__EXISTS) {
         rpc_call_fail(call, RPC_STATUS_ABORTED, "repeat the command",
                       "the team was created meanwhile, with its name in another case");
     } else if (result->outcome != STORE__RESULT__OUTCOME__DONE) {
-        rpc_call_fail(
-            call, RPC_STATUS_INVALID_ARGUMENT, NULL,
-            "a team name has 1 to 512 bytes, and one call changes at most 1,000 users");
+        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL,
+                      "a team name has 1 to 512 bytes, and a call at most 1,000 users");
     } else {
         team_answer(call);
     }

@@ -27,6 +27,7 @@ const char *peer_move_refusal(const char *reason)
         [REFUSAL_NOT_MOVED] = "the user is marked as not moved from the former system",
         [REFUSAL_NO_SUCH_USER] = "this cluster is not the user's home",
         [REFUSAL_DUPLICATE] = "another cluster has a user with the same address",
+        [REFUSAL_GUEST] = "a guest stays at the cluster of its rooms",
         [REFUSAL_HELD] = "the user's archive is on hold",
         [REFUSAL_WALLED] = "the user is behind a wall, which the peer cannot enforce",
         [REFUSAL_WALL_LEAVER] = "the user has left a team, and stays behind its wall",

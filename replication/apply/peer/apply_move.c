@@ -44,6 +44,8 @@ static enum refusal move_refusal(struct apply *a, struct span user, uint64_t pee
 
     if (!row || row->is_im_disabled)
         return REFUSAL_NO_SUCH_USER;
+    if (row->guest)
+        return REFUSAL_GUEST;
     if (apply_homes_is_duplicate(a, user))
         return REFUSAL_DUPLICATE;
     if (apply_counters(a, user)->is_not_moved)

@@ -58,6 +58,8 @@ static enum refusal device_list_add(struct apply *a, const Store__DevicePassword
     Store__DevicePassword created = *c->created;
     size_t count = 0;
 
+    if (account->guest)
+        return REFUSAL_GUEST;
     if (account->is_disabled || account->is_im_disabled)
         return REFUSAL_DISABLED;
     if (account->credentials_index > c->login_index || account->revoked_index > c->login_index)

@@ -108,7 +108,7 @@ static bool guest_has_too_many(struct apply *a)
            APPLY_GUEST_ROW_MAX;
 }
 
-static enum refusal guest_invite(struct apply *a, const Store__GuestChange *c)
+static enum refusal guest_add_invitation(struct apply *a, const Store__GuestChange *c)
 {
     Store__GuestInvitation invitation = *c->invitation;
     const struct span name = span_text(invitation.room->room);
@@ -203,7 +203,7 @@ static enum refusal guest_add_room(struct apply *a, const struct apply_room_row 
     return REFUSAL_NONE;
 }
 
-static enum refusal guest_accept(struct apply *a, const Store__GuestChange *c)
+static enum refusal guest_spend_link(struct apply *a, const Store__GuestChange *c)
 {
     const Store__GuestInvitation *invitation = guest_invitation(a, span_text(c->key));
     const struct span address = span_text(c->guest);
@@ -370,11 +370,11 @@ void apply_guest_change(struct apply *a, const Store__GuestChange *c)
     else if (c->kind == STORE__GUEST_CHANGE__KIND__EXPIRE)
         guest_expire(a);
     else if (c->kind == STORE__GUEST_CHANGE__KIND__INVITE)
-        refusal = guest_invite(a, c);
+        refusal = guest_add_invitation(a, c);
     else if (c->kind == STORE__GUEST_CHANGE__KIND__REVOKE)
         refusal = guest_revoke(a, c);
     else if (c->kind == STORE__GUEST_CHANGE__KIND__ACCEPT)
-        refusal = guest_accept(a, c);
+        refusal = guest_spend_link(a, c);
     else
         refusal = guest_change_one(a, c);
     if (refusal)

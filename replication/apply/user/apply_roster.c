@@ -17,6 +17,7 @@
 #include "replication/apply/user/roster_side.h"
 #include "replication/apply/user/roster_table.h"
 #include "replication/raft/level_past.h"
+#include "replication/read/read_guest.h"
 #include "replication/read/read_peer.h"
 #include "replication/read/read_roster.h"
 
@@ -62,6 +63,10 @@ void apply_roster_set(struct apply *a, const Store__RosterSet *c)
 
     if (!apply_is_requester(a, user))
         return;
+    if (read_guest_is(a->view, user)) {
+        apply_refuse(a, REFUSAL_GUEST);
+        return;
+    }
     if (c->contact_group) {
         apply_contact_group_add(a, user, c->contact_group, c->items_max);
         return;
@@ -151,6 +156,10 @@ void apply_roster_put(struct apply *a, const Store__RosterPut *c)
     }
     if (!apply_has_user(a, span_text(c->user))) {
         apply_outcome(a, STORE__RESULT__OUTCOME__NOT_FOUND);
+        return;
+    }
+    if (read_guest_is(a->view, span_text(c->user))) {
+        apply_refuse(a, REFUSAL_GUEST);
         return;
     }
     struct roster_side s =

@@ -6,6 +6,7 @@ import { formatTime, t } from "../core/i18n";
 import { POLL } from "../core/live";
 import type { Crossing } from "../core/messages";
 import { Action } from "../ui/action";
+import { endOfDay } from "../ui/end_of_day";
 import { Person } from "../ui/person";
 import { ListTable } from "../ui/table";
 import { Section } from "../ui/widgets";
@@ -24,11 +25,8 @@ function roomAndReason(): { room: Schema; reason: Schema } {
   };
 }
 
-/** The crossing ends with its last day, in the browser's time zone. */
 function admit({ lastDay, ...request }: Admission) {
-  const end = new Date(`${lastDay}T00:00`);
-  end.setDate(end.getDate() + 1);
-  return call("CrossingService_Admit", { ...request, untilUs: String(end.getTime() * 1000) });
+  return call("CrossingService_Admit", { ...request, untilUs: endOfDay(lastDay) });
 }
 
 async function save({ format }: { format?: string }) {

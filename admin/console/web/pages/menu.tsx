@@ -19,6 +19,7 @@ import { ContactGroups } from "./contact_groups";
 import { Deleted } from "./deleted";
 import { Deployment } from "./deployment";
 import { Files } from "./files";
+import { Guests } from "./guests";
 import { Holds, Retention } from "./holds";
 import { Ils } from "./ils";
 import { Jobs } from "./jobs";
@@ -127,6 +128,7 @@ function fullMenu(cluster: string): Group[] {
           t("Users"),
           page("users", t("Users"), Users),
           page("user", "", UserPage),
+          on("central", page("guests", t("Guests"), Guests, "GuestService_List")),
           page("logins", t("Logins"), Logins, "LoginService_List"),
           on("central", page("sessions", t("Sessions"), Sessions)),
           objects("domain", "template", "scim"),

@@ -23,6 +23,7 @@ function groups(): [title: string, prefixes: string][] {
     [t("Messages and files"), "messages inbox upload calls"],
     [t("Archive and compliance"), "archive compliance deletion"],
     [t("Rooms"), "rooms"],
+    [t("Guests"), "guests"],
     [t("Presence"), "presence pep pws"],
     [t("XMPP and web clients"), "xmpp component web webchat contact"],
     [t("SIP"), "sip"],

@@ -62,6 +62,11 @@ function Verdict({ person }: { person: Person }) {
           </span>
         </p>
       )}
+      {person.account.isGuest && (
+        <p class="notice">
+          <a href={href("guests")}>{t("This account belongs to a guest.")}</a>
+        </p>
+      )}
       {person.entry.notMoved === true && (
         <p class="notice warn">
           {t("The user has not moved to this system yet, so messages to the user bounce.")}
@@ -404,7 +409,7 @@ export function UserPage({ live, argument }: { live: Live; argument: string }) {
   const name = useRef(argument);
   const query = useLoad(argument, async () => {
     const person = (await call("PersonService_Get", { user: name.current })) as Person;
-    if (person.entry.uuid) name.current = `{${person.entry.uuid}}`; // outlasts a rename
+    if (person.entry.uuid && !person.account.isGuest) name.current = `{${person.entry.uuid}}`; // outlasts a rename
     return person;
   }, [ON_ACTION]);
   const isCentral = live.kind === "central";
