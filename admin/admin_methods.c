@@ -78,6 +78,7 @@
 #include "cluster/services/backup/upload_download.h"
 #include "cluster/services/backup/upload_repair.h"
 #include "cluster/services/backup/upload_restore.h"
+#include "cluster/services/core/services_watch.h"
 #include "cluster/services/directory/directory_group_rpc.h"
 #include "cluster/services/directory/directory_module.h"
 #include "cluster/services/directory/directory_team_rpc.h"
@@ -102,6 +103,7 @@
 
 /* The order decides that of methods and checks, and of starting and stopping. */
 static const struct services_module *const modules[] = {
+    &services_watch_module,
     &admin_health_module,
     &admin_cluster_module,
     &admin_status_module,

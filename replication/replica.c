@@ -206,6 +206,7 @@ int replica_open(const struct replica_config *config, const struct replica_event
     CLEANUP(free_replica) struct replica *r = mem_zeroed(1, sizeof(*r));
     r->config = *config;
     r->events = *events;
+    config_watch_hub_init(&r->config_hub);
     fill_defaults(&r->config);
     r->config.data_dir = r->data_dir = mem_text(config->data_dir, strlen(config->data_dir));
     r->config.node_name = r->node_name = mem_text(config->node_name, name_size);
@@ -324,6 +325,11 @@ struct commit_interest *replica_interest(struct replica *r)
     return &r->listeners.interest;
 }
 
+struct config_watch_hub *replica_config_hub(struct replica *r)
+{
+    return &r->config_hub;
+}
+
 void replica_unlisten(struct replica *r, struct wakeup *w)
 {
     request(r, REPLICA_UNLISTEN, w);
@@ -354,6 +360,7 @@ void replica_free(struct replica *r)
     checkpoint_source_free(r->checkpoint_source);
     checkpoint_install_free(r->taker);
     commit_watch_done(&r->listeners);
+    config_watch_hub_done(&r->config_hub);
     statedb_close(r->statedb);
     raftdb_close(r->raftdb);
     free(r->data_dir);

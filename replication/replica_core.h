@@ -6,6 +6,7 @@
 #include "base/event/mailbox.h"
 #include "base/event/wheel.h"
 #include "replication/commit_watch.h"
+#include "replication/config_watch.h"
 #include "replication/log/store_metrics.h"
 #include "replication/replica.h"
 #include "replication/replica_time.h"
@@ -14,7 +15,8 @@
 /* A struct replica_time for any thread to read. */
 struct replica_time_cells {
     struct atomic_cell log_us, basis, has_majority;
-    int64_t offset_us; /* replication thread only, like the next */
+    int64_t offset_us; /* replication thread only, like the next two */
+    int64_t earliest_offset_us;
     bool is_doubted;
 };
 
@@ -35,6 +37,9 @@ struct replica {
     struct atomic_cell impairments[IMPAIRMENTS], health, is_measured, store_size;
     struct atomic_cell takeover; /* enum pair_takeover */
     struct replica_time_cells time;
+    struct config_watch_hub config_hub;
+    struct atomic_cell damage;   /* a bit for each database, as last measured */
+    struct atomic_cell sized_ms; /* when store_size was measured */
     struct metric *received_bytes, *applied_entries;
 
     /* Owned by the replication thread. */

@@ -35,10 +35,16 @@ static uint64_t replica_io_steady_us(void *arg)
     return monoclock_us();
 }
 
+static void replica_io_look(struct replica *r)
+{
+    config_watch_hub_look(&r->config_hub, statedb_view(r->statedb), &r->shared);
+}
+
 static void turn_due(struct message *self, void *owner)
 {
     (void)self;
     replicator_turn(((struct replica *)owner)->replicator);
+    replica_io_look(owner);
 }
 
 static void message_kept(struct message *self)
@@ -61,6 +67,7 @@ static void tick_due(struct message *self, void *owner)
     r->is_tick_queued = false;
     loop_drain(r->loop);
     replicator_tick(r->replicator);
+    replica_io_look(r);
 }
 
 static void tick_expired(struct wheel_timer *timer, void *arg)
@@ -157,6 +164,7 @@ static void replica_io_applied(uint64_t index, void *arg)
     const struct commit_news *news = r->replicator ? replicator_news(r->replicator) : NULL;
     if (news)
         metric_add(r->applied_entries, (int64_t)news->entry_count);
+    replica_io_look(r);
     if (commit_watch_notify(&r->listeners, index, news))
         wheel_cancel(loop_wheel(r->loop), &r->notify_all);
     else if (!wheel_is_set(&r->notify_all))
@@ -165,7 +173,8 @@ static void replica_io_applied(uint64_t index, void *arg)
 
 static void replica_io_changed(void *arg)
 {
-    const struct replica *r = arg;
+    struct replica *r = arg;
+    replica_io_look(r);
     if (r->events.changed)
         r->events.changed(r->events.arg);
 }

@@ -1,22 +1,44 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What other threads can read of a replica without waiting for it, or for its disk. */
+#include "base/sys/monoclock.h"
 #include "replication/log/free_space.h"
 #include "replication/log/raftdb.h"
 #include "replication/replica_core.h"
+#include "replication/replica_repair.h"
 #include "replication/state/statedb.h"
 
 static_assert(sizeof(struct impairment_verdict) == sizeof(uint64_t), "it fits one cell");
 
+enum { STATUS_SIZE_MS = 2000 }; /* the databases' size costs far more than the disk's */
+
+static void status_set_and_notify(struct replica *r, struct atomic_cell *cell, uint64_t value)
+{
+    if (atomic_cell_get(cell) == value)
+        return;
+    atomic_cell_set(cell, value);
+    config_watch_hub_notify(&r->config_hub, CONFIG_WATCH_CLUSTER);
+}
+
 static void replica_status_read_disk(struct replica *r)
 {
+    const uint64_t now_ms = monoclock_ms();
+
     (void)free_space_check(r->data_dir, 0, &r->shared.disk_free, &r->shared.disk_size);
+    if (atomic_cell_get(&r->is_measured) &&
+        now_ms - atomic_cell_get(&r->sized_ms) < STATUS_SIZE_MS)
+        return;
+    atomic_cell_set(&r->sized_ms, now_ms);
     atomic_cell_set(&r->store_size, statedb_size(r->statedb) + raftdb_size(r->raftdb));
 }
 
 void replica_status_measure(struct replica *r)
 {
+    struct replica_repair_status damage;
+
     replica_status_read_disk(r);
     atomic_cell_set(&r->is_measured, true);
+    replica_repair_status(r, &damage);
+    status_set_and_notify(r, &r->damage, 2U * damage.is_state_damaged + damage.is_log_damaged);
 }
 
 void replica_status_impair(struct replica *r, enum impairment reason, bool is_present)
@@ -28,7 +50,7 @@ void replica_status_set_health(struct replica *r, const struct impairment_verdic
 {
     uint64_t packed = 0;
     memcpy(&packed, verdict, sizeof(packed));
-    atomic_cell_set(&r->health, packed);
+    status_set_and_notify(r, &r->health, packed);
 }
 
 void replica_status(struct replica *r, struct replica_status *ret_status)

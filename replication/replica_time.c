@@ -38,6 +38,11 @@ void replica_time_updated(const struct replica_time *time, void *arg)
     monoclock_set_wall(r->time.offset_us, time->earliest_offset_us == time->offset_us
                                               ? r->time.offset_us
                                               : time->earliest_offset_us);
+    if (r->time.offset_us != former_us ||
+        llabs(time->earliest_offset_us - r->time.earliest_offset_us) > REPLICA_TIME_JITTER_US) {
+        r->time.earliest_offset_us = time->earliest_offset_us;
+        config_watch_hub_notify(&r->config_hub, CONFIG_WATCH_CLUSTER);
+    }
     atomic_cell_set(&r->time.basis, time->basis);
     atomic_cell_set(&r->time.has_majority, time->has_majority);
     atomic_cell_set(&r->time.log_us, time->log_us);

@@ -19,6 +19,7 @@
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/core/services_propose.h"
 #include "cluster/services/core/services_task.h"
+#include "cluster/services/core/services_watch.h"
 #include "cluster/services/object/audit_row.h"
 #include "cluster/services/object/object_edit.h"
 #include "proto/rpc/object/kinds_access.h"
@@ -182,9 +183,9 @@ static void syslog_poll(struct wheel_timer *timer, void *arg)
     const syslog_config *config = audit_row_syslog(view, &arena);
     struct replica_status status;
 
-    (void)timer;
     replica_status(s->services->replica, &status);
-    metric_set(s->delay, config ? (double)syslog_backlog(view, 1).oldest_s : 0);
+    const bool has_backlog = config && syslog_backlog(view, 1).count > 0;
+    metric_set(s->delay, has_backlog ? (double)syslog_backlog(view, 1).oldest_s : 0);
     if (config && status.is_leader) {
         s->facility = config->facility;
         OBJECT_EACH (kinds_access_unsent, record, view, NULL)
@@ -194,6 +195,8 @@ static void syslog_poll(struct wheel_timer *timer, void *arg)
     if (!config || s->deletions.count == 0) {
         strbuf_clear(&s->error);
         syslog_rest(s, SYSLOG_POLL_MS);
+        if (!has_backlog)
+            services_watch_await(s->services, timer, CONFIG_WATCH_FOREVER);
     } else if (!(s->ssl = syslog_client_new(config, &s->why))) {
         syslog_fail(s, strbuf_span(&s->why).ptr);
     } else if (dial_start(s->services->loop, (const char *[]){config->host}, 1,

@@ -16,6 +16,7 @@
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/core/services_propose.h"
+#include "cluster/services/core/services_watch.h"
 #include "cluster/services/directory/directory_account.h"
 #include "cluster/services/object/object_rpc.h"
 #include "presenced/admin/v1/wall.rpc.h"
@@ -349,11 +350,11 @@ static void crossings_swept(int rc, const Store__Result *result, void *arg)
     crossings_poll_later(arg);
 }
 
-static bool crossings_has_due(const struct statedb_view *view)
+static uint64_t crossings_until_due_ms(const struct statedb_view *view)
 {
     READ_EACH (read_crossing_active, it, view, NULL)
-        return it.until_us <= monoclock_wall_us();
-    return false;
+        return config_watch_until_ms(it.until_us);
+    return CONFIG_WATCH_FOREVER;
 }
 
 static void crossings_poll(struct wheel_timer *timer, void *arg)
@@ -362,16 +363,18 @@ static void crossings_poll(struct wheel_timer *timer, void *arg)
     Store__WallChange change = STORE__WALL_CHANGE__INIT;
     Store__CrossingEnd due = STORE__CROSSING_END__INIT;
     struct replica_status status;
-    (void)timer;
 
     change.end = &due;
     replica_status(sweep->services->replica, &status);
-    if (status.is_leader && crossings_has_due(replica_view(sweep->services->replica)))
+    const uint64_t within_ms =
+        status.is_leader ? crossings_until_due_ms(replica_view(sweep->services->replica))
+                         : CONFIG_WATCH_FOREVER;
+    if (within_ms == 0)
         services_propose_silent(sweep->services,
                                 STORE_COMMAND(WALL_CHANGE, wall_change, &change),
                                 crossings_swept, sweep);
     else
-        crossings_poll_later(sweep);
+        services_watch_await(sweep->services, timer, within_ms);
 }
 
 static void *crossings_open(struct services_context *services)

@@ -11,6 +11,7 @@
 #include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/core/services_propose.h"
+#include "cluster/services/core/services_watch.h"
 #include "cluster/services/jobs/job_module.h"
 #include "proto/auth/address.h"
 #include "replication/raft/command.h"
@@ -143,9 +144,10 @@ static void copy_sweep_step(struct wheel_timer *timer, void *arg)
     struct cluster_settings settings;
     size_t count = 0;
 
-    loop_timer_after(s->services->loop, timer, COPY_STEP_MS);
-    if (!job_module_is_runner(s->services))
+    if (!job_module_is_runner(s->services)) {
+        services_watch_await(s->services, timer, CONFIG_WATCH_FOREVER);
         return;
+    }
     cluster_settings_get(&settings, view);
     change.lapsed = lapsed;
     READ_EACH (read_review_list, it, view, KEYSPACE_REVIEW_OPEN, s->after, NULL) {
@@ -156,6 +158,10 @@ static void copy_sweep_step(struct wheel_timer *timer, void *arg)
         if (++count == COPY_STEP_ROWS)
             break;
     }
+    if (count == 0 && s->after == 0)
+        services_watch_await(s->services, timer, CONFIG_WATCH_FOREVER);
+    else
+        loop_timer_after(s->services->loop, timer, COPY_STEP_MS);
     s->after = count == COPY_STEP_ROWS ? s->after : 0;
     if (change.n_lapsed > 0)
         services_propose_silent(s->services,

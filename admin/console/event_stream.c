@@ -7,6 +7,7 @@
 #include "admin/core/stream_share.h"
 #include "admin/system/admin_status.h"
 #include "base/event/loop.h"
+#include "base/sys/failed_read.h"
 #include "base/sys/metric.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
@@ -18,6 +19,7 @@
 #include "presenced/admin/v1/event.rpc.h"
 #include "replication/read/read.h"
 #include "replication/replica.h"
+#include "replication/state/statedb_memo.h"
 
 enum {
     EVENT_INTERVAL_MS = 1000,
@@ -52,7 +54,8 @@ struct event_stream {
     struct event_totals totals;
     struct event_topic *topics; /* one for each kind, then the settings */
     size_t kind_count;
-    struct strbuf settings; /* as last seen */
+    struct strbuf settings;  /* as last seen */
+    uint64_t config_version; /* likewise */
     struct event_watcher watchers[STREAM_SHARE_MAX];
 };
 
@@ -88,6 +91,9 @@ static void event_take_sample(struct event_stream *s, const Admin__ClusterStatus
 static void event_find_changes(struct event_stream *s)
 {
     const struct statedb_view *view = replica_view(s->services->replica);
+    const uint64_t config_version = statedb_memo_config_version(view);
+    if (s->tick > 1 && config_version == s->config_version)
+        return;
     for (size_t n = 0; n < s->kind_count; n++) {
         const uint64_t version = object_store_version(view, object_kind_at(n));
         if (version != s->topics[n].version)
@@ -101,6 +107,8 @@ static void event_find_changes(struct event_stream *s)
         s->topics[s->kind_count].changed_tick = s->tick;
     strbuf_done(&s->settings);
     s->settings = settings;
+    if (!failed_read_is_noted())
+        s->config_version = config_version;
 }
 
 /* ---- Streams ---------------------------------------------------------------------------- */

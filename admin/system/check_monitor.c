@@ -8,6 +8,7 @@
 #include "base/util/mem.h"
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/core/services_context.h"
+#include "cluster/services/core/services_watch.h"
 #include "cluster/services/jobs/job_module.h"
 #include "cluster/services/object/object_store.h"
 #include "proto/rpc/check_family.h"
@@ -16,7 +17,6 @@
 #include "replication/replica.h"
 
 enum {
-    MONITOR_TICK_MS = 1000,
     MONITOR_SETTLE_MS = 10000, /* from the start to the first run of the local families */
     MONITOR_RECHECK_MS = 2000, /* of a problem with nodes, which is often over in seconds */
     MONITOR_REJECTED_MS = 6 * 3600 * 1000,
@@ -46,6 +46,7 @@ struct check_monitor {
     struct monitor_id ids[MONITOR_IDS_MAX];
     size_t id_count;
     check_run_set running;
+    uint64_t settled_ms;                          /* nothing runs before */
     uint64_t rejected_until_ms, rejected_version; /* of the family ldap */
     bool is_closing;
 };
@@ -118,6 +119,18 @@ static Admin__Finding *monitor_copy(const Admin__Finding *finding, struct arena 
     return copy;
 }
 
+static void monitor_replan(struct check_monitor *m)
+{
+    if (wheel_is_set(&m->timer)) /* otherwise a family is running */
+        wheel_set(loop_wheel(m->services->loop), &m->timer, m->settled_ms);
+}
+
+static void monitor_hasten(struct check_monitor *m, size_t n, uint64_t due_ms)
+{
+    m->due_ms[n] = MIN(m->due_ms[n], due_ms);
+    monitor_replan(m);
+}
+
 static void monitor_keep(struct check_monitor *m, size_t n, const struct check_report *report)
 {
     struct monitor_result *last = &m->last[n];
@@ -129,7 +142,7 @@ static void monitor_keep(struct check_monitor *m, size_t n, const struct check_r
             strcmp(report->findings[i]->family, check_family_at(n)->name) == 0)
             last->problems[last->count++] = monitor_copy(report->findings[i], &last->arena);
     if (last->count > 0 && ((check_run_family("raft") | check_run_family("node")) >> n & 1))
-        m->due_ms[n] = MIN(m->due_ms[n], last->at_ms + MONITOR_RECHECK_MS);
+        monitor_hasten(m, n, last->at_ms + MONITOR_RECHECK_MS);
 }
 
 Admin__CheckProblems check_monitor_problems(struct services_context *services,
@@ -149,7 +162,7 @@ Admin__CheckProblems check_monitor_problems(struct services_context *services,
         const struct monitor_result *last = &m->last[n];
         if (((watched & ~m->running) >> n & 1) &&
             (last->at_ms == 0 || now_ms - last->at_ms >= CHECK_FAMILY_LOCAL_S * UINT64_C(1000)))
-            m->due_ms[n] = 0;
+            monitor_hasten(m, n, 0);
         if (last->at_ms == 0)
             continue;
         Admin__CheckAge *age = all.ages[all.n_ages++] =
@@ -176,6 +189,7 @@ void check_monitor_record(struct services_context *services, check_run_set famil
     m->rejected_version = monitor_ldap_version(m);
     m->rejected_until_ms =
         report->is_bind_rejected ? loop_now_ms(services->loop) + MONITOR_REJECTED_MS : 0;
+    monitor_replan(m);
 }
 
 static void monitor_ran(int rc, const struct check_report *report, void *arg)
@@ -196,18 +210,25 @@ static void monitor_tick(struct wheel_timer *timer, void *arg)
     check_run_set wanted = monitor_own_families(m);
 
     monitor_export(m, ~wanted, &nothing); /* a former leader's results */
-    if (now_ms < m->rejected_until_ms && monitor_ldap_version(m) == m->rejected_version)
+    uint64_t within_ms = CONFIG_WATCH_FOREVER;
+    if (now_ms < m->rejected_until_ms && monitor_ldap_version(m) == m->rejected_version) {
         wanted &= ~check_run_family("ldap");
+        within_ms = m->rejected_until_ms - now_ms;
+    }
     for (size_t n = 0; check_family_at(n); n++) {
         const check_run_set family = UINT64_C(1) << n;
-        if (!(wanted & family) || now_ms < m->due_ms[n])
+        if (!(wanted & family))
             continue;
+        if (now_ms < m->due_ms[n]) {
+            within_ms = MIN(within_ms, m->due_ms[n] - now_ms);
+            continue;
+        }
         m->due_ms[n] = now_ms + check_family_at(n)->period_s * UINT64_C(1000);
         m->running = family;
         check_run_start(m->services, family, monitor_ran, m);
         return;
     }
-    wheel_set(loop_wheel(m->services->loop), timer, now_ms + MONITOR_TICK_MS);
+    services_watch_await(m->services, timer, within_ms);
 }
 
 /* A node that restarts in a loop never gets to the families that contact other servers. */
@@ -223,7 +244,8 @@ static void *monitor_open(struct services_context *services)
             m->due_ms[n] = now_ms + CHECK_FAMILY_REMOTE_S * UINT64_C(1000);
     monitor_add_id(m, "raft.leader", "raft");
     expiry_list_open_metrics();
-    wheel_set(loop_wheel(services->loop), &m->timer, now_ms + MONITOR_SETTLE_MS);
+    m->settled_ms = now_ms + MONITOR_SETTLE_MS;
+    wheel_set(loop_wheel(services->loop), &m->timer, m->settled_ms);
     return m;
 }
 

@@ -12,6 +12,7 @@
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/core/services_task.h"
+#include "cluster/services/core/services_watch.h"
 #include "cluster/transfer/file_scrub.h"
 #include "presenced/admin/v1/diag.rpc.h"
 #include "proto/rpc/rpc_message.h"
@@ -133,21 +134,29 @@ static void scrub_worked(struct services_task *task)
         loop_timer_after(s->services->loop, &s->timer, 0);
 }
 
+static uint64_t scrub_until_pass_ms(const struct scrub_service *s, uint64_t now_ms)
+{
+    const uint64_t first_ms = s->services->started_ms + SCRUB_FIRST_MS;
+    if (now_ms < first_ms)
+        return first_ms - now_ms;
+    return monoclock_wall_us() < s->status.began_us /* the clock has gone back */
+               ? 0
+               : config_watch_until_ms(s->status.began_us + SCRUB_PERIOD_US);
+}
+
 /* Starts the next step if it is due. Returns the time until the next look. */
 static uint64_t scrub_advance(struct scrub_service *s)
 {
     struct cluster_settings settings;
     const uint64_t now_ms = monoclock_ms();
-    /* The difference wraps around if the clock has gone back. */
-    s->is_asked |= !s->status.is_running &&
-                   now_ms - s->services->started_ms >= SCRUB_FIRST_MS &&
-                   monoclock_wall_us() - s->status.began_us >= SCRUB_PERIOD_US;
+    const uint64_t pass_ms = scrub_until_pass_ms(s, now_ms);
+    s->is_asked |= !s->status.is_running && pass_ms == 0;
     if (!s->is_asked && !s->status.is_running)
-        return SCRUB_POLL_MS;
+        return pass_ms;
     cluster_settings_get(&settings, replica_view(s->services->replica));
     const uint64_t due_ms = s->step_ms + s->step_size * 1000 / settings.scrub_rate;
     if (!s->is_asked && now_ms < due_ms)
-        return MIN(due_ms - now_ms, (uint64_t)SCRUB_POLL_MS);
+        return due_ms - now_ms;
     s->is_starting = s->is_asked;
     s->step_ms = now_ms;
     if (services_task_start(&s->task, s->services, scrub_work, scrub_worked) == 0)
@@ -164,8 +173,8 @@ static void scrub_poll(struct wheel_timer *timer, void *arg)
     metric_set(s->log_damaged, damage.is_log_damaged);
     metric_set(s->remaining, (double)(s->status.size - s->status.verified_size));
     metric_set(s->finished, (double)s->status.finished_us / 1e6);
-    loop_timer_after(s->services->loop, timer,
-                     s->task.is_running ? SCRUB_POLL_MS : scrub_advance(s));
+    services_watch_await(s->services, timer,
+                         s->task.is_running ? SCRUB_POLL_MS : scrub_advance(s));
 }
 
 static void *scrub_service_open(struct services_context *services)

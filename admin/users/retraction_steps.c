@@ -5,6 +5,7 @@
 #include "base/util/mem.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/core/services_propose.h"
+#include "cluster/services/core/services_watch.h"
 #include "cluster/services/jobs/job_module.h"
 #include "replication/raft/command.h"
 #include "replication/read/read_retraction.h"
@@ -38,7 +39,7 @@ static void retraction_steps_poll(struct wheel_timer *timer, void *arg)
 
     if (!job_module_is_runner(s->services) ||
         read_retraction_next(replica_view(s->services->replica), &s->key) != 1) {
-        loop_timer_after(s->services->loop, timer, RETRACTION_POLL_MS);
+        services_watch_await(s->services, timer, CONFIG_WATCH_FOREVER);
         return;
     }
     step.key = (ProtobufCBinaryData){s->key.size, (uint8_t *)s->key.data};

@@ -3,6 +3,7 @@
 
 #include "admin/features/calendar_admin.h"
 #include "base/sys/metric.h"
+#include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "base/util/container_of.h"
 #include "base/util/err.h"
@@ -15,12 +16,14 @@
 #include "node/thread/loop_call.h"
 #include "node/thread/service_thread.h"
 #include "proto/presence/presence_state.h"
+#include "replication/config_watch.h"
 
-enum { CALENDAR_MAILBOX_MAX = 65536, CALENDAR_TICK_MS = 100, CALENDAR_IDLE_TICK_MS = 500 };
+enum { CALENDAR_MAILBOX_MAX = 65536, CALENDAR_TICK_MS = 100, CALENDAR_FIRST_TICK_MS = 500 };
 
 struct calendar_thread {
     struct service_thread base;
     struct calendar_context context;
+    struct config_watch *watch;
     struct wheel_timer tick;
     struct im *im;
 };
@@ -30,12 +33,16 @@ struct calendar_thread {
 static void calendar_thread_tick(struct wheel_timer *timer, void *arg)
 {
     struct calendar_context *context = arg;
+    const bool is_postponed = monoclock_ms() < context->next_scan_ms;
 
     calendar_directory_sync(context, false);
     for (struct calendar_source *source = context->sources; source; source = source->next)
         calendar_poller_run(source);
-    loop_timer_after(context->loop, timer,
-                     context->sources ? CALENDAR_TICK_MS : CALENDAR_IDLE_TICK_MS);
+    if (context->sources || is_postponed || monoclock_ms() < context->next_scan_ms)
+        loop_timer_after(context->loop, timer, CALENDAR_TICK_MS);
+    else
+        config_watch_await(CONTAINER_OF(timer, struct calendar_thread, tick)->watch, timer,
+                           CONFIG_WATCH_FOREVER);
 }
 
 static void calendar_thread_record_changed(void *arg, struct record *r)
@@ -72,8 +79,9 @@ static void calendar_thread_begin(void *arg)
     context->hub = im_hub_open(thread->im, context->loop);
     context->records = im_hub_open_table(context->hub, &table);
     im_hub_observe(context->hub, &observer);
+    thread->watch = config_watch_open(context->replica, context->loop, CONFIG_WATCH_CLUSTER);
     /* The first tick leaves time for the other nodes' records to arrive. */
-    loop_timer_after(context->loop, &thread->tick, CALENDAR_IDLE_TICK_MS);
+    loop_timer_after(context->loop, &thread->tick, CALENDAR_FIRST_TICK_MS);
 }
 
 static void calendar_thread_refuse(struct message *self)
@@ -118,6 +126,7 @@ static void calendar_thread_end(void *arg)
         return;
     }
     wheel_cancel(loop_wheel(context->loop), &thread->tick);
+    config_watch_close(STEAL(thread->watch));
     for (struct calendar_source *s = STEAL(context->sources), *next = NULL; s; s = next) {
         next = s->next;
         calendar_poller_close(s);

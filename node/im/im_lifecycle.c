@@ -21,6 +21,7 @@
 #include "node/im/sync/feed.h"
 #include "node/im/sync/group_push.h"
 #include "node/im/sync/session_mirror.h"
+#include "replication/config_watch.h"
 
 int im_lifecycle_open_worker(struct im *im, unsigned index)
 {
@@ -51,6 +52,7 @@ int im_lifecycle_open_worker(struct im *im, unsigned index)
         return rc;
     }
     w->is_open = true;
+    w->config_watch = config_watch_open(im_replica(w->im), w->loop, CONFIG_WATCH_CLUSTER);
     publication_open(w);
     orphans_open(&w->orphans, w);
     degraded_mode_open(&w->degraded, w);
@@ -165,6 +167,7 @@ void im_lifecycle_close_worker(struct im *im, unsigned index, void (*closed)(voi
     orphans_close(&w->orphans);
     degraded_mode_close(&w->degraded);
     push_trigger_close(&w->unreached);
+    config_watch_close(STEAL(w->config_watch));
     drain_close(&w->drain);
     position_batch_flush(w);
     progress_flush(&w->progress);

@@ -27,6 +27,7 @@
 #include "node/peering/peering_server.h"
 #include "node/peering/peering_uploads.h"
 #include "proto/rpc/rpc_message.h"
+#include "replication/config_watch.h"
 #include "replication/raft/level.h"
 #include "replication/read/read_node.h"
 #include "replication/read/read_peer.h"
@@ -313,6 +314,10 @@ static void service_ticked(struct wheel_timer *timer, void *arg)
     const Store__PeeringRow *identity = read_peer_identity(c->view, &arena);
     struct replica_status status;
 
+    if (!identity && c->worker->config_watch) {
+        config_watch_await(c->worker->config_watch, timer, CONFIG_WATCH_FOREVER);
+        return;
+    }
     loop_timer_after(c->loop, timer, SERVICE_TICK_MS);
     if (!identity)
         return;

@@ -92,6 +92,8 @@ struct statedb_disk *statedb_exchange(struct statedb *db, struct statedb_disk *b
     db->base = base;
     db->rows = db->sealed = (struct row_table){0};
     db->settings_version++;
+    (void)atomic_cell_raise(&db->config_version, 1);
+    (void)atomic_cell_raise(&db->accounts_version, 1);
     (void)atomic_cell_raise(&db->walls.version, 1);
     for (size_t i = 0; i < STATEDB_MEMO_USERS; i++)
         (void)atomic_cell_raise(&db->user_versions[i], 1);
@@ -411,6 +413,28 @@ static void batch_raise_wall_version(struct statedb *db, const struct row_table_
             (void)atomic_cell_raise(&db->walls.version, 1);
 }
 
+static bool batch_is_config_mention(struct span key)
+{
+    static const char traffic[] = {KEYSPACE_PEER_QUEUE, KEYSPACE_PEER_OUTBOX,
+                                   KEYSPACE_PEER_ROOM_SEQUENCE, KEYSPACE_PEER_ROOM_ENTRY};
+    const struct span rest = span_from(key, sizeof(uint32_t)); /* follows the group */
+
+    if (rest.size < 2 || rest.ptr[0] != '\0')
+        return false;
+    return rest.ptr[1] != KEYSPACE_MENTION_PEER || rest.size < 3 ||
+           !memchr(traffic, rest.ptr[2], sizeof(traffic));
+}
+
+static bool batch_changes_config(const struct row_table *rows)
+{
+    const struct row_table_order *mentions = &rows->order[KEYSPACE_MENTIONS];
+
+    for (size_t i = 0; i < mentions->count; i++)
+        if (batch_is_config_mention(row_table_key(mentions->rows[i])))
+            return true;
+    return rows->order[KEYSPACE_SETTINGS].count > 0 || rows->order[KEYSPACE_CLUSTER].count > 0;
+}
+
 int statedb_batch_commit(struct statedb_batch *b, uint64_t index, uint64_t term)
 {
     struct statedb *db = b->db;
@@ -427,6 +451,10 @@ int statedb_batch_commit(struct statedb_batch *b, uint64_t index, uint64_t term)
             batch_notify(b, db->observers[i]);
         if (b->rows.order[KEYSPACE_SETTINGS].count > 0)
             db->settings_version++;
+        if (batch_changes_config(&b->rows))
+            (void)atomic_cell_raise(&db->config_version, 1);
+        if (b->rows.order[KEYSPACE_USERS].count > 0)
+            (void)atomic_cell_raise(&db->accounts_version, 1);
         batch_raise_user_versions(db, &b->rows.order[KEYSPACE_ITEMS]);
         batch_raise_user_versions(db, &b->rows.order[KEYSPACE_BLOCKS]);
         batch_raise_wall_version(db, &b->rows.order[KEYSPACE_CLUSTER]);

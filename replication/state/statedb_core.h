@@ -56,6 +56,7 @@ struct statedb {
     uint64_t settings_version; /* statedb_memo_version() */
     /* Raised under the lock, and read without it. */
     struct atomic_cell user_versions[STATEDB_MEMO_USERS];
+    struct atomic_cell config_version, accounts_version;
 
     struct statedb_applied applied; /* rows and database together */
     struct statedb_applied flushed; /* the database alone */

@@ -13,6 +13,16 @@ uint64_t statedb_memo_user_version(const struct statedb_view *view, struct span 
     return atomic_cell_get(statedb_core_user_version(view->db, user));
 }
 
+uint64_t statedb_memo_config_version(const struct statedb_view *view)
+{
+    return atomic_cell_get(&view->db->config_version);
+}
+
+uint64_t statedb_memo_accounts_version(const struct statedb_view *view)
+{
+    return atomic_cell_get(&view->db->accounts_version);
+}
+
 uint64_t statedb_memo_version(const struct statedb_view *view)
 {
     if (view->batch)

@@ -32,6 +32,12 @@ uint64_t statedb_memo_version(const struct statedb_view *view);
 enum { STATEDB_MEMO_USERS = 4096 };
 uint64_t statedb_memo_user_version(const struct statedb_view *view, struct span user);
 
+/* The same for the rows that background work depends on: KEYSPACE_SETTINGS, KEYSPACE_CLUSTER,
+ * and those of KEYSPACE_MENTIONS with an empty `named`, such as objects, removals and peers,
+ * except for the traffic with peers. Then the same for KEYSPACE_USERS. */
+uint64_t statedb_memo_config_version(const struct statedb_view *view);
+uint64_t statedb_memo_accounts_version(const struct statedb_view *view);
+
 /* The cache of read_wall.c. */
 struct statedb_memo_walls {
     struct atomic_cell version; /* grows with each commit that writes a row of the walls */

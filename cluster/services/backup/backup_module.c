@@ -18,12 +18,13 @@
 #include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/core/services_context.h"
+#include "cluster/services/core/services_watch.h"
 #include "cluster/services/object/object_probe.h"
 #include "presenced/admin/v1/backup.rpc.h"
 #include "presenced/admin/v1/backup_schedule.rpc.h"
 #include "replication/replica.h"
 
-enum { BACKUP_POLL_MS = 200 };
+enum { BACKUP_FIRST_MS = 200 };
 
 struct backup_service {
     struct services_context *services;
@@ -235,10 +236,9 @@ static void backup_publish(const struct backup_service *b)
 static void backup_poll(struct wheel_timer *timer, void *arg)
 {
     const struct backup_service *b = arg;
-    struct loop *loop = b->services->loop;
-    backup_runner_poll(b->runner);
+    const uint64_t within_ms = backup_runner_poll(b->runner);
     backup_publish(b);
-    loop_timer_after(loop, timer, BACKUP_POLL_MS);
+    services_watch_await(b->services, timer, within_ms);
 }
 
 static void *backup_open(struct services_context *services)
@@ -259,7 +259,7 @@ static void *backup_open(struct services_context *services)
     b->failed = metric_gauge("backup_failed_schedules",
                              "Schedules whose last backup or verification failed.");
     if (services->node->role == NODE_CONFIG_FULL)
-        loop_timer_after(services->loop, &b->timer, BACKUP_POLL_MS);
+        loop_timer_after(services->loop, &b->timer, BACKUP_FIRST_MS);
     return b;
 }
 

@@ -16,6 +16,7 @@
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/core/services_propose.h"
 #include "cluster/services/core/services_task.h"
+#include "replication/config_watch.h"
 #include "replication/read/read_node.h"
 #include "replication/replica.h"
 #include "replication/state/statedb_damage.h"
@@ -33,6 +34,8 @@ struct runner_slot {
     bool is_proposing, is_claiming;
     uint64_t proposed_ms, lease_ms; /* of the last proposal: its time, and what it grants */
 };
+
+enum { RUNNER_BUSY_MS = 200, RUNNER_REST_MS = 1000 /* the metrics show ages */ };
 
 struct backup_runner {
     struct services_context *services;
@@ -290,7 +293,8 @@ static void runner_claim(struct runner_slot *slot, const struct runner_view *v, 
     runner_propose(slot, v, NULL);
 }
 
-static void runner_consider(struct runner_slot *slot, const struct runner_view *v)
+/* Returns whether something is to be done soon, by this node or another. */
+static bool runner_consider(struct runner_slot *slot, const struct runner_view *v)
 {
     const uint64_t now_ms = monoclock_ms(), now_us = wallclock_us();
     const uint64_t next_us = backup_plan_next_us(v->schedule, v->state, now_us);
@@ -315,6 +319,7 @@ static void runner_consider(struct runner_slot *slot, const struct runner_view *
                                      runner_preferred(slot, v->schedule->preferred_node),
                                      v->self))
         runner_claim(slot, v, is_due);
+    return is_waiting || slot->is_proposing;
 }
 
 static void runner_free_slot(struct runner_slot *slot)
@@ -337,8 +342,9 @@ static void runner_add_slot(struct backup_runner *runner, const Admin__BackupSch
     }
 }
 
-void backup_runner_poll(struct backup_runner *runner)
+uint64_t backup_runner_poll(struct backup_runner *runner)
 {
+    bool is_busy = false;
     const struct statedb_view *view = replica_view(runner->services->replica);
     if (object_store_version(view, &kinds_backup_schedule) > 0)
         OBJECT_EACH (kinds_backup_schedule, schedule, view, NULL)
@@ -349,15 +355,21 @@ void backup_runner_poll(struct backup_runner *runner)
         const struct runner_view v = runner_look(slot, &arena);
         if (slot->work) {
             runner_supervise(slot, &v);
-        } else if (!slot->is_proposing && v.state) {
-            runner_consider(slot, &v);
-        } else if (!slot->is_proposing) {
+            is_busy = true;
+        } else if (slot->is_proposing) {
+            is_busy = true;
+        } else if (v.state) {
+            is_busy |= runner_consider(slot, &v);
+        } else {
             *at = slot->next;
             runner_free_slot(slot);
             continue;
         }
         at = &slot->next;
     }
+    if (!runner->slots)
+        return CONFIG_WATCH_FOREVER;
+    return is_busy ? RUNNER_BUSY_MS : RUNNER_REST_MS;
 }
 
 /* ---- Lifecycle --------------------------------------------------------------------------- */

@@ -15,8 +15,8 @@ struct services_context;
 
 struct backup_runner *backup_runner_new(struct services_context *services);
 
-/* Call it several times a second. */
-void backup_runner_poll(struct backup_runner *runner);
+/* Returns the delay for config_watch_await(), after which to call it again. */
+uint64_t backup_runner_poll(struct backup_runner *runner);
 
 /* Cancels the attempts. Their runs stay claimed, and continue after a restart. */
 void backup_runner_close(struct backup_runner *runner);

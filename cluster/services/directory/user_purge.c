@@ -11,6 +11,7 @@
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/core/services_propose.h"
+#include "cluster/services/core/services_watch.h"
 #include "cluster/services/jobs/job_module.h"
 #include "cluster/services/object/audit_row.h"
 #include "replication/apply/refusal.h"
@@ -131,23 +132,33 @@ static void purger_begin_pass(struct purger *p)
         p->retry_ms = p->proposed_ms + PURGER_RETRY_MS;
 }
 
-/* Looks at the next removals. Returns whether it has proposed a command. */
-static bool purger_visit_removals(struct purger *p)
+/* Looks at the next removals. Returns whether it has proposed a command. Otherwise it lowers
+ * within_ms to the next look. The grace clock needs none, because it is a stored row. */
+static bool purger_visit_removals(struct purger *p, uint64_t *within_ms)
 {
     const struct statedb_view *view = replica_view(p->services->replica);
     const struct read_grace grace = read_grace(view);
+    const uint64_t now_us = monoclock_wall_us();
     size_t count = 0;
 
     if (p->after == 0)
         purger_begin_pass(p);
+    else /* the pass may have missed a change */
+        *within_ms = PURGER_POLL_MS;
     READ_EACH (read_removal_list, it, view, p->after, false, NULL) {
         p->after = it.row->id;
         if (purger_is_due(p, it.row, grace)) {
             purger_propose(p, it.row);
             return true;
         }
-        if (++count == PURGER_ROWS)
+        if (it.row->is_held_by_others)
+            *within_ms = MIN(*within_ms, p->retry_ms - MIN(p->retry_ms, p->proposed_ms));
+        if (it.row->due_us > now_us)
+            *within_ms = MIN(*within_ms, config_watch_until_ms(it.row->due_us));
+        if (++count == PURGER_ROWS) {
+            *within_ms = PURGER_POLL_MS;
             return false;
+        }
     }
     p->after = 0;
     return false;
@@ -159,7 +170,7 @@ static void purger_poll(struct wheel_timer *timer, void *arg)
 {
     struct purger *p = arg;
     Store__UserRemove step = STORE__USER_REMOVE__INIT;
-    (void)timer;
+    uint64_t within_ms = CONFIG_WATCH_FOREVER;
 
     strbuf_clear(&p->user);
     p->erased_kind = NULL;
@@ -167,10 +178,10 @@ static void purger_poll(struct wheel_timer *timer, void *arg)
     const int count = read_purge_pending(replica_view(p->services->replica), &p->user);
     if (count >= 0)
         metric_set(p->pending, count);
-    if (count == 0 && job_module_is_runner(p->services) && purger_visit_removals(p))
+    if (count == 0 && job_module_is_runner(p->services) && purger_visit_removals(p, &within_ms))
         return;
     if (count <= 0 || !job_module_is_runner(p->services)) {
-        purger_wait(p, PURGER_POLL_MS);
+        services_watch_await(p->services, timer, within_ms);
         return;
     }
     step.user = p->user.data;

@@ -7,6 +7,7 @@
 #include "base/util/mem.h"
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/core/services_context.h"
+#include "cluster/services/core/services_watch.h"
 #include "cluster/services/jobs/job_api.h"
 #include "cluster/services/jobs/job_run.h"
 #include "presenced/admin/v1/job.rpc.h"
@@ -80,16 +81,20 @@ static void job_poll(struct wheel_timer *timer, void *arg)
     const struct statedb_view *view = replica_view(s->services->replica);
     const bool is_runner =
         object_store_version(view, &kinds_ldap_job) > 0 && job_module_is_runner(s->services);
+    bool is_busy = false;
     for (size_t i = 0; i < JOB_SLOTS; i++) {
         if (s->runs[i] && !is_runner)
             job_run_stop(s->runs[i]);
         if (s->runs[i] && job_run_is_over(s->runs[i]))
             job_run_free(STEAL(s->runs[i]));
+        is_busy |= s->runs[i] != NULL;
     }
     for (size_t i = 0; is_runner && i < COUNT_OF(states); i++)
-        OBJECT_EACH_WITH (kinds_ldap_job, job, view, "state", span_text(states[i]), NULL)
+        OBJECT_EACH_WITH (kinds_ldap_job, job, view, "state", span_text(states[i]), NULL) {
             job_start_if_due(s, job);
-    loop_timer_after(s->services->loop, timer, JOB_POLL_MS);
+            is_busy = true;
+        }
+    services_watch_await(s->services, timer, is_busy ? JOB_POLL_MS : CONFIG_WATCH_FOREVER);
 }
 
 static void *job_scheduler_open(struct services_context *services)

@@ -11,6 +11,7 @@
 #include "cluster/services/ldap/ldap_schedule.h"
 #include "cluster/services/ldap/ldap_sync.h"
 #include "cluster/services/object/object_rpc.h"
+#include "replication/config_watch.h"
 #include "replication/replica.h"
 
 enum { SYNC_TAKE_OVER_MAX = 1000 };
@@ -186,30 +187,40 @@ static bool sync_start_migration(struct services_context *services,
     return true;
 }
 
-static void sync_start_if_due(struct services_context *services,
-                              const Admin__LdapDirectory *directory)
+/* Returns as ldap_sync_api_start_due(). */
+static uint64_t sync_start_if_due(struct services_context *services,
+                                  const Admin__LdapDirectory *directory)
 {
     static const Admin__LdapSyncRequest plain = ADMIN__LDAP_SYNC_REQUEST__INIT;
     const struct statedb_view *view = replica_view(services->replica);
     CLEANUP(object_batch_done) struct object_batch batch = {0};
     struct ldap_source source;
-    if (sync_start_migration(services, directory) || !directory->first_sync_time[0])
-        return;
+    if (sync_start_migration(services, directory))
+        return 0;
+    if (!directory->first_sync_time[0])
+        return CONFIG_WATCH_FOREVER;
     /* A sync that is dated in the future must not stop the schedule. */
     const uint64_t last_us = ldap_sync_state(view, directory, &batch.arena)->last_start_us;
     const uint64_t due_us = ldap_schedule_next_us(
         directory, last_us > wallclock_us() + SYNC_FUTURE_US ? 0 : last_us);
-    if (due_us == 0 || due_us > wallclock_us() ||
-        sync_active(view, directory, false, &batch.arena) ||
+    const uint64_t until_ms = config_watch_until_ms(due_us);
+    if (until_ms > 0)
+        return until_ms;
+    if (due_us == 0 || sync_active(view, directory, false, &batch.arena) ||
         !ldap_source_load(view, directory->name, &batch.arena, &source) ||
         !source.is_sync_enabled)
-        return;
+        return CONFIG_WATCH_FOREVER;
     (void)sync_stage(&batch, view, directory, &plain, "schedule");
     services_propose_for(services, object_batch_command(&batch), sync_ignore_result, NULL);
+    return 0;
 }
 
-void ldap_sync_api_start_due(struct services_context *services)
+uint64_t ldap_sync_api_start_due(struct services_context *services)
 {
-    OBJECT_EACH (kinds_ldap_directory, directory, replica_view(services->replica), NULL)
-        sync_start_if_due(services, directory);
+    uint64_t within_ms = CONFIG_WATCH_FOREVER;
+    OBJECT_EACH (kinds_ldap_directory, directory, replica_view(services->replica), NULL) {
+        const uint64_t own_ms = sync_start_if_due(services, directory);
+        within_ms = MIN(within_ms, own_ms);
+    }
+    return within_ms;
 }

@@ -12,5 +12,6 @@ void ldap_sync_api_sync(struct rpc_call *call, const Admin__LdapSyncRequest *req
 void ldap_sync_api_cancel(struct rpc_call *call, const Admin__ObjectRequest *request);
 void ldap_sync_api_status(struct rpc_call *call, const Admin__ObjectRequest *request);
 
-/* Submits a sync for each directory that is due and not being synced. On the leader. */
-void ldap_sync_api_start_due(struct services_context *services);
+/* Submits a sync for each directory that is due and not being synced. On the leader.
+ * Returns 0 if it has submitted one, or the delay for config_watch_await(). */
+uint64_t ldap_sync_api_start_due(struct services_context *services);

@@ -4,6 +4,7 @@
 #include "base/event/loop.h"
 #include "base/util/mem.h"
 #include "cluster/services/core/services_context.h"
+#include "cluster/services/core/services_watch.h"
 #include "cluster/services/jobs/job_module.h"
 #include "cluster/services/ldap/ldap_change.h"
 #include "cluster/services/ldap/ldap_check.h"
@@ -35,10 +36,14 @@ int ldap_sync_module_submit(struct services_context *services, struct pool_job *
 static void ldap_module_tick(struct wheel_timer *timer, void *arg)
 {
     struct services_context *services = arg;
+    uint64_t within_ms = CONFIG_WATCH_FOREVER;
     if (object_store_version(replica_view(services->replica), &kinds_ldap_directory) > 0 &&
         job_module_is_runner(services))
-        ldap_sync_api_start_due(services);
-    loop_timer_after(services->loop, timer, LDAP_MODULE_TICK_MS);
+        within_ms = ldap_sync_api_start_due(services);
+    if (within_ms == 0)
+        loop_timer_after(services->loop, timer, LDAP_MODULE_TICK_MS);
+    else
+        services_watch_await(services, timer, within_ms);
 }
 
 static void *ldap_module_open(struct services_context *services)

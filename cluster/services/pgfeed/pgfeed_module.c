@@ -12,6 +12,7 @@
 #include "base/util/mem.h"
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/core/services_context.h"
+#include "cluster/services/core/services_watch.h"
 #include "cluster/services/object/object_edit.h"
 #include "cluster/services/pgfeed/pgfeed_probe.h"
 #include "cluster/services/pgfeed/pgfeed_runner.h"
@@ -23,7 +24,7 @@
 enum {
     PGFEED_COUNT_MAX = 4,
     PGFEED_POLL_MS = 100,
-    PGFEED_IDLE_POLL_MS = 1000, /* without feeds; also between updates of the metrics */
+    PGFEED_PUBLISH_MS = 1000, /* without feeds; also between updates of the metrics */
     PGFEED_LATE_S = 300,
     PGFEED_REWOUND_S = 86400, /* how long the check reports it */
 };
@@ -200,13 +201,14 @@ static void pgfeed_poll(struct wheel_timer *timer, void *arg)
     struct pgfeed_service *s = arg;
     const uint64_t now_ms = loop_now_ms(s->services->loop);
 
-    if (now_ms >= s->publish_ms) {
-        s->publish_ms = now_ms + PGFEED_IDLE_POLL_MS;
+    if (now_ms >= s->publish_ms || s->feed_count == 0) {
+        s->publish_ms = now_ms + PGFEED_PUBLISH_MS;
         pgfeed_publish(s);
     }
-    pgfeed_runner_poll(s->runner);
-    wheel_set(loop_wheel(s->services->loop), timer,
-              now_ms + (s->feed_count ? PGFEED_POLL_MS : PGFEED_IDLE_POLL_MS));
+    if (pgfeed_runner_poll(s->runner) || s->feed_count > 0)
+        loop_timer_after(s->services->loop, timer, PGFEED_POLL_MS);
+    else
+        services_watch_await(s->services, timer, CONFIG_WATCH_FOREVER);
 }
 
 static void *pgfeed_open(struct services_context *services)

@@ -171,7 +171,7 @@ static void runner_add(struct pgfeed_runner *runner, const Admin__Feed *feed)
     runner->slots = slot;
 }
 
-void pgfeed_runner_poll(struct pgfeed_runner *runner)
+bool pgfeed_runner_poll(struct pgfeed_runner *runner)
 {
     const struct services_context *services = runner->services;
     const struct statedb_view *view = replica_view(services->replica);
@@ -195,6 +195,7 @@ void pgfeed_runner_poll(struct pgfeed_runner *runner)
     for (struct runner_slot *slot = runner->slots; slot; slot = slot->next)
         if (!slot->is_busy && slot->due_ms <= loop_now_ms(services->loop))
             runner_begin_round(slot);
+    return runner->slots != NULL;
 }
 
 void pgfeed_runner_close(struct pgfeed_runner *runner)

@@ -11,8 +11,9 @@ struct services_context;
 
 struct pgfeed_runner *pgfeed_runner_new(struct services_context *services);
 
-/* Starts the rounds that are due, and cancels those that must not go on. */
-void pgfeed_runner_poll(struct pgfeed_runner *runner);
+/* Starts the rounds that are due, and cancels those that must not go on. Returns whether any
+ * feed runs here or has yet to end. */
+bool pgfeed_runner_poll(struct pgfeed_runner *runner);
 
 /* As close and free of services_module.h. */
 void pgfeed_runner_close(struct pgfeed_runner *runner);

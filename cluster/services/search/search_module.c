@@ -12,6 +12,7 @@
 #include "cluster/services/directory/directory_profile.h"
 #include "cluster/services/peering/peer_user.h"
 #include "proto/rpc/rpc_message.h"
+#include "replication/config_watch.h"
 #include "replication/read/read.h"
 #include "replication/read/read_peer.h"
 #include "replication/replica.h"
@@ -112,6 +113,7 @@ struct search_keeper {
     struct pool_job job;
     struct services_context *services;
     struct directory_index *index;
+    struct config_watch *watch;
     struct wheel_timer timer;
     unsigned policy; /* peer_user_policy() at the last poll */
     bool is_closed;
@@ -155,15 +157,15 @@ static void search_follow_setting(struct search_keeper *k)
 static void search_poll(struct wheel_timer *timer, void *arg)
 {
     struct search_keeper *k = arg;
-    (void)timer;
 
     search_follow_setting(k);
     k->job =
         (struct pool_job){.done = {.deliver = search_refreshed, .discard = search_discarded},
                           .work = search_refresh,
                           .home = k->services->loop};
-    if (!directory_index_is_current(k->index) &&
-        directory_index_submit(replica_view(k->services->replica), &k->job, SPAN("")) == 0)
+    if (directory_index_is_current(k->index))
+        config_watch_await(k->watch, timer, CONFIG_WATCH_FOREVER);
+    else if (directory_index_submit(replica_view(k->services->replica), &k->job, SPAN("")) == 0)
         services_context_hold(k->services);
     else
         search_wait(k);
@@ -177,6 +179,8 @@ static void *search_open(struct services_context *services)
     k->services = services;
     k->index = directory_index_new(replica_view(services->replica), &source);
     k->policy = peer_user_policy(replica_view(services->replica));
+    k->watch = config_watch_open(services->replica, services->loop,
+                                 CONFIG_WATCH_CLUSTER | CONFIG_WATCH_ACCOUNTS);
     k->timer = (struct wheel_timer){.expired = search_poll, .arg = k};
     search_wait(k);
     return k;
@@ -187,6 +191,7 @@ static void search_close(void *state)
     struct search_keeper *k = state;
 
     k->is_closed = true;
+    config_watch_close(k->watch);
     wheel_cancel(loop_wheel(k->services->loop), &k->timer);
 }
 

@@ -10,6 +10,7 @@
 #include "base/util/utf8.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/core/services_propose.h"
+#include "cluster/services/core/services_watch.h"
 #include "cluster/services/http/http_client.h"
 #include "cluster/services/object/object_batch.h"
 #include "cluster/services/object/outbound_proxy.h"
@@ -200,9 +201,14 @@ static void saml_refresh_poll(struct wheel_timer *timer, void *arg)
     }
     if (object_store_version(view, &kinds_sso_provider) != 0)
         (void)OBJECT_ALL(view, kinds_sso_provider, &r->arena, &providers, &count);
-    for (size_t i = 0; i < count; i++)
+    bool has_url = false;
+    for (size_t i = 0; i < count; i++) {
+        has_url |= providers[i]->metadata_url[0] != '\0';
         if (providers[i]->metadata_url[0])
             saml_refresh_consider(r, providers[i]);
+    }
+    if (!has_url)
+        services_watch_await(r->services, timer, CONFIG_WATCH_FOREVER);
 }
 
 /* ---- The module ------------------------------------------------------------------------- */

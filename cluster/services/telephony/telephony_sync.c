@@ -19,6 +19,7 @@
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/core/services_propose.h"
+#include "cluster/services/core/services_watch.h"
 #include "cluster/services/oauth/oauth_keys.h"
 #include "cluster/services/restore/restore_record.h"
 #include "cluster/services/telephony/phone/phone_destinations.h"
@@ -404,13 +405,20 @@ static void keysync_look(struct keysync *sync, const char *wanted)
 static void keysync_tick(struct wheel_timer *timer, void *arg)
 {
     struct keysync *sync = arg;
+    const uint64_t now_ms = loop_now_ms(sync->services->loop);
+    uint64_t within_ms = CONFIG_WATCH_FOREVER;
     bool is_waiting = false;
-    (void)timer;
+    struct replica_status status;
+    replica_status(sync->services->replica, &status);
     keysync_look(sync, NULL);
     for (struct keysync_schedule **at = &sync->schedules; *at;) {
         struct keysync_schedule *s = *at;
         if (s->is_seen || s->is_running) {
+            const uint64_t due_ms = s->started_ms ? s->started_ms + KEYSYNC_PERIOD_MS : 0;
             is_waiting |= s->is_wanted;
+            /* One that is overdue waits for the leadership, or for leave to act. */
+            if (due_ms > now_ms || status.is_leader)
+                within_ms = MIN(within_ms, due_ms > now_ms ? due_ms - now_ms : KEYSYNC_TICK_MS);
             s->is_seen = false;
             at = &s->next;
         } else {
@@ -418,7 +426,7 @@ static void keysync_tick(struct wheel_timer *timer, void *arg)
             free(s);
         }
     }
-    keysync_tick_within(sync, is_waiting ? KEYSYNC_TICK_MS / 10 : KEYSYNC_TICK_MS);
+    services_watch_await(sync->services, timer, is_waiting ? KEYSYNC_TICK_MS / 10 : within_ms);
 }
 
 struct keysync_message {

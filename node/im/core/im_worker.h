@@ -77,6 +77,7 @@ struct im_worker {
     struct progress progress;
     struct position_batch positions;
     struct final_count final_counts;
+    struct config_watch *config_watch; /* while it is open */
     struct orphans orphans;
     struct degraded_mode degraded;
     struct spool_backlog backlog;

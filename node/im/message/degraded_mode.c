@@ -12,6 +12,7 @@
 #include "node/im/session/drain.h"
 #include "node/im/spool/spool.h"
 #include "node/im/stream/session_input.h"
+#include "replication/config_watch.h"
 #include "replication/replica.h"
 
 /* Includes ended sessions, because their input must still take effect. */
@@ -43,6 +44,7 @@ static void degraded_mode_look(struct wheel_timer *t, void *arg)
     const uint64_t now_ms = im_worker_now_ms(w);
     struct replica_status status;
     replica_status(im_replica(w->im), &status);
+    o->is_asleep = false;
     wheel_set(loop_wheel(w->loop), t, now_ms + DEGRADED_MODE_LOOK_MS);
     if (w->im->config.spool)
         spool_backlog_trim(&w->backlog, spool_committed(w->im->config.spool));
@@ -61,6 +63,9 @@ static void degraded_mode_look(struct wheel_timer *t, void *arg)
         o->is_on = o->is_total = o->is_lasting = o->has_stalled = false;
         if (is_over)
             degraded_mode_each_session(w, degraded_mode_continue);
+        o->is_asleep = !is_over && !o->is_releasing && hashmap_count(&w->backlog.users) == 0;
+        if (o->is_asleep)
+            config_watch_await(w->config_watch, t, CONFIG_WATCH_FOREVER);
         return;
     }
     if (o->since_ms == 0)
@@ -74,6 +79,13 @@ static void degraded_mode_look(struct wheel_timer *t, void *arg)
         degraded_mode_each_session(w, degraded_send_session);
 }
 
+void degraded_mode_wake(struct degraded_mode *o)
+{
+    if (o->is_asleep)
+        loop_timer_after(o->worker->loop, &o->timer, DEGRADED_MODE_LOOK_MS);
+    o->is_asleep = false;
+}
+
 void degraded_mode_begin(struct degraded_mode *o)
 {
     struct replica_status status;
@@ -85,11 +97,13 @@ void degraded_mode_begin(struct degraded_mode *o)
     if (!o->is_on && o->worker->index == 0)
         log_warn("im: no quorum, degraded mode begins");
     o->is_on = true;
+    degraded_mode_wake(o);
 }
 
 void degraded_mode_stalled(struct degraded_mode *o)
 {
     o->has_stalled = true;
+    degraded_mode_wake(o);
 }
 
 void degraded_mode_open(struct degraded_mode *o, struct im_worker *w)
@@ -105,6 +119,7 @@ void degraded_mode_open(struct degraded_mode *o, struct im_worker *w)
 
 void degraded_mode_close(struct degraded_mode *o)
 {
+    o->is_asleep = false;
     if (o->worker)
         wheel_cancel(loop_wheel(o->worker->loop), &o->timer);
 }

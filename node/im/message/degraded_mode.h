@@ -30,11 +30,14 @@ struct degraded_mode {
     bool is_lasting;   /* is_total, or a long outage: stop waiting for the log */
     bool is_releasing; /* the node cannot serve, as of the last check */
     bool has_stalled;  /* some sessions need a retry at the next check */
+    bool is_asleep;    /* there is a quorum, and no check until that changes */
 };
 
 void degraded_mode_open(struct degraded_mode *o, struct im_worker *w);
 void degraded_mode_close(struct degraded_mode *o);
 
+/* Resumes the checks, which also trim the spool's backlog. */
+void degraded_mode_wake(struct degraded_mode *o);
 /* The log refused a message for lack of a leader. */
 void degraded_mode_begin(struct degraded_mode *o);
 /* A session cannot continue now. All sessions try again at the next check. */

@@ -9,6 +9,7 @@
 #include "base/sys/monoclock.h"
 #include "node/im/core/im_worker.h"
 #include "replication/commit_interest.h"
+#include "replication/config_watch.h"
 #include "replication/read/read.h"
 #include "replication/read/read_feed.h"
 #include "replication/replica.h"
@@ -49,6 +50,9 @@ static void push_trigger_put(struct push_trigger *u, uint64_t index, struct span
     strbuf_add(slot, span_of(&index, sizeof(index)));
     strbuf_add(slot, user);
     strbuf_add_byte(slot, '\0');
+    if (u->is_asleep)
+        loop_timer_after(u->worker->loop, &u->timer, push_trigger_slot_ms(u));
+    u->is_asleep = false;
 }
 
 static void push_trigger_handle(struct push_trigger *u, const struct push_trigger_event *event)
@@ -155,14 +159,20 @@ static void push_trigger_follow_leader(struct push_trigger *u)
 
 static void push_trigger_due(struct wheel_timer *t, void *arg)
 {
-    (void)t;
     struct push_trigger *u = arg;
 
+    u->is_asleep = false;
     push_trigger_follow_leader(u);
     u->now = (u->now + 1) % (PUSH_TRIGGER_SLOTS + 1);
     push_trigger_look_at_all(u, &u->slots[u->now]);
     strbuf_done(&u->slots[u->now]);
-    loop_timer_after(u->worker->loop, &u->timer, push_trigger_slot_ms(u));
+    u->is_asleep = true;
+    for (int i = 0; i <= PUSH_TRIGGER_SLOTS; i++)
+        u->is_asleep &= u->slots[i].size == 0;
+    if (u->is_asleep)
+        config_watch_await(u->worker->config_watch, t, CONFIG_WATCH_FOREVER);
+    else
+        loop_timer_after(u->worker->loop, t, push_trigger_slot_ms(u));
 }
 
 void push_trigger_open(struct push_trigger *u, struct im_worker *w)
@@ -186,6 +196,7 @@ void push_trigger_close(struct push_trigger *u)
     if (!u->worker)
         return;
     wheel_cancel(loop_wheel(u->worker->loop), &u->timer);
+    u->is_asleep = false;
     u->is_leading = false; /* the feed may still be read once more */
     push_trigger_set_push(u, false);
     for (int i = 0; i <= PUSH_TRIGGER_SLOTS; i++)

@@ -49,6 +49,7 @@ struct push_trigger {
     struct strbuf slots[PUSH_TRIGGER_SLOTS + 1];
     unsigned now;
     bool is_leading, is_push_on;
+    bool is_asleep; /* the slots are empty, and the timer waits for a change of the leader */
     bool is_interested; /* in every recipient (commit_interest.h) */
     struct metric *count;
     push_trigger_fn notify;

@@ -133,6 +133,8 @@ static void spool_backlog_arrived(struct message *message, void *owner)
     const struct span name = address_bare_of(item->packet->to);
 
     (void)owner;
+    if (w->is_open && w->degraded.is_asleep)
+        spool_backlog_trim(&w->backlog, spool_committed(w->im->config.spool));
     if (!w->is_open || item->packet->spool_sequence <= w->backlog.trimmed_to) {
         spool_backlog_item_free(message);
         return;
@@ -145,6 +147,7 @@ static void spool_backlog_arrived(struct message *message, void *owner)
     }
     *user->tail = item;
     user->tail = &item->next;
+    degraded_mode_wake(&w->degraded);
     struct packet *copy = packet_new(item->packet);
     copy->stamp_us = 0; /* only a message that has waited gets a delay stamp */
     feed_follow(w, UINT64_MAX);

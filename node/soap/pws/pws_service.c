@@ -14,7 +14,6 @@
 #include "replication/replica.h"
 
 enum {
-    PWS_TICK_MS = 1000,
     PWS_SWEEP_RECORDS = 512, /* per tick */
     PWS_SWEEP_AGE_MS = 3000, /* a newer record may have arrived before what it refers to */
 };
@@ -102,7 +101,8 @@ static void pws_service_ticked(struct wheel_timer *timer, void *arg)
     metric_set(s->metrics.endpoints, (double)s->endpoint_count);
     metric_set(s->metrics.subscriptions, (double)s->subscription_count);
     metric_set(s->metrics.contacts, (double)s->contact_count);
-    loop_timer_after(s->web.loop, timer, PWS_TICK_MS);
+    if (record_table_count(s->table) > 0)
+        loop_timer_after(s->web.loop, timer, PWS_SERVICE_TICK_MS);
 }
 
 void pws_service_open(struct pws_service *service, struct im *im)
@@ -111,8 +111,8 @@ void pws_service_open(struct pws_service *service, struct im *im)
     cluster_settings_get(&service->settings, replica_view(service->web.replica));
     service->client = http_client_new(service->web.loop);
     service->hub = im_hub_open(im, service->web.loop);
-    pws_store_open(service);
     service->tick = (struct wheel_timer){.expired = pws_service_ticked, .arg = service};
+    pws_store_open(service);
     pws_service_ticked(&service->tick, service);
 }
 

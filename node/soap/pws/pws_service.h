@@ -16,6 +16,8 @@ struct metric;
 struct http_client;
 
 /* Set `web` and zero the rest before opening. */
+enum { PWS_SERVICE_TICK_MS = 1000 }; /* only while there are records */
+
 struct pws_service {
     struct web_context web;
     struct cluster_settings settings;

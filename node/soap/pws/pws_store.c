@@ -181,6 +181,8 @@ static struct pws_entry *pws_store_attach(struct pws_service *service, struct re
     Live__PwsRecord *value =
         live__pws_record__unpack(NULL, r->value.size, (const uint8_t *)r->value.ptr);
     struct pws_entry *e = r->data;
+    if (!service->closed && !wheel_is_set(&service->tick))
+        loop_timer_after(service->web.loop, &service->tick, PWS_SERVICE_TICK_MS);
     if (value && e && strcmp(e->value->uid, value->uid) == 0) {
         pws_store_unlink(e);
         pws_store_link(e, value);

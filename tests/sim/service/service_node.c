@@ -49,7 +49,10 @@ static void node_applied(struct sim_node *node, void *arg)
 
 static void node_changed(struct sim_node *node, void *arg)
 {
-    (void)node, (void)arg;
+    const struct service *s = arg;
+    struct replica *replica = s->nodes[sim_node_number(node)].replica;
+    if (replica)
+        service_replica_changed(replica);
 }
 
 static void node_answered(struct proposal *p, void *arg)

@@ -10,6 +10,7 @@
 #include "base/util/list.h"
 #include "base/util/mem.h"
 #include "replication/commit_watch.h"
+#include "replication/config_watch.h"
 #include "replication/raft/command.h"
 #include "replication/raft/proposal_queue.h"
 #include "replication/replicator.h"
@@ -52,6 +53,7 @@ struct replica {
     struct sim_clock *clock;
     struct prng prng;
     struct commit_watch listeners;
+    struct config_watch_hub config_hub;
     TAILQ_HEAD(, loop_call) calls;
     size_t count;
     struct inquiry *inquiries;
@@ -284,9 +286,21 @@ static void tell_all_happens(struct sim_clock_event *event, void *arg)
     (void)commit_watch_notify(&r->listeners, replica_applied(r), NULL);
 }
 
+struct config_watch_hub *replica_config_hub(struct replica *r)
+{
+    return &r->config_hub;
+}
+
+void service_replica_changed(struct replica *r)
+{
+    if (!r->is_closed)
+        config_watch_hub_look(&r->config_hub, replica_view(r), sim_node_shared(r->node));
+}
+
 void service_replica_applied(struct replica *r, uint64_t index)
 {
     const struct replicator *replicator = sim_node_replicator(r->node);
+    service_replica_changed(r);
     if (!r->is_closed &&
         !commit_watch_notify(&r->listeners, index,
                              replicator ? replicator_news(replicator) : NULL) &&
@@ -308,6 +322,7 @@ struct replica *service_replica_new(struct sim_node *node, uint64_t node_id,
     r->hop = (struct sim_clock_event){.happens = hop_happens, .arg = r};
     r->refusal = (struct sim_clock_event){.happens = refusal_happens, .arg = r};
     r->notify_all = (struct sim_clock_event){.happens = tell_all_happens, .arg = r};
+    config_watch_hub_init(&r->config_hub);
     prng_seed(&r->prng, seed);
     return r;
 }
@@ -335,5 +350,6 @@ void service_replica_free(struct replica *r)
     sim_clock_cancel(r->clock, &r->hop);
     sim_clock_cancel(r->clock, &r->notify_all);
     commit_watch_done(&r->listeners);
+    config_watch_hub_done(&r->config_hub);
     free(r);
 }

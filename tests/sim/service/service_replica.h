@@ -23,5 +23,6 @@ void service_replica_close(struct replica *r);
 
 /* Callbacks from the simulated node. */
 void service_replica_applied(struct replica *r, uint64_t index);
+void service_replica_changed(struct replica *r);
 void service_replica_answered(struct proposal *p);
 void service_replica_read_ready(struct read_index_read *read);
