@@ -87,10 +87,18 @@ void hashmap_done(struct hashmap *m)
     *m = (struct hashmap){0};
 }
 
+/* Each capacity has an order of its own. With the hash's low bits, the keys of one map, added to
+ * a smaller one as they are iterated, would form one long run, and take quadratic time. */
+static size_t home_of(const struct hashmap *m, uint64_t hash)
+{
+    const uint64_t mixed = (hash ^ m->capacity * 0x9e3779b97f4a7c15U) * 0xbf58476d1ce4e5b9U;
+    return mixed >> (64 - __builtin_ctzll(m->capacity));
+}
+
 /* The slot that holds the key, or the free one where it would go. */
 static size_t slot_of(const struct hashmap *m, uint64_t hash, struct span key)
 {
-    size_t i = hash & (m->capacity - 1);
+    size_t i = home_of(m, hash);
     while (m->slots[i].key &&
            !(m->slots[i].hash == hash &&
              span_equal(span_of(m->slots[i].key, m->slots[i].key_size), key)))
@@ -153,7 +161,7 @@ void *hashmap_remove(struct hashmap *m, struct span key)
     /* Backward-shift deletion: move up later entries that the hole would make unreachable. */
     for (size_t i = (hole + 1) & (m->capacity - 1); m->slots[i].key;
          i = (i + 1) & (m->capacity - 1)) {
-        const size_t home = m->slots[i].hash & (m->capacity - 1);
+        const size_t home = home_of(m, m->slots[i].hash);
         const size_t from_home = (i - home) & (m->capacity - 1);
         const size_t from_hole = (i - hole) & (m->capacity - 1);
         if (from_home >= from_hole) {

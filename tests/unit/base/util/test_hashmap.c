@@ -101,9 +101,31 @@ static void hash_depends_on_every_byte_and_the_size(void **state)
     }
 }
 
+/* A lookup takes time in proportion to the run of occupied slots that it meets. */
+static void a_copy_has_no_long_run(void **state)
+{
+    struct hashmap source = {0}, copy = {0};
+    size_t run = 0, longest = 0;
+    struct span key;
+    (void)state;
+
+    for (uint32_t i = 0; i < 40000; i++)
+        (void)hashmap_set(&source, span_of(&i, sizeof(i)), &source);
+    for (size_t at = 0; hashmap_count(&copy) < 12000 && hashmap_next(&source, &at, &key, NULL);)
+        (void)hashmap_set(&copy, key, &copy);
+    for (size_t at = 0, former = 0; hashmap_next(&copy, &at, NULL, NULL); former = at) {
+        run = at == former + 1 ? run + 1 : 1;
+        longest = longest > run ? longest : run;
+    }
+    assert_in_range(longest, 1, 1500); /* about 150 by chance; over 5,000 with a shared order */
+    hashmap_done(&source);
+    hashmap_done(&copy);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+ cmocka_unit_test(a_copy_has_no_long_run),
         cmocka_unit_test(empty_map_answers),
         cmocka_unit_test(keys_are_bytes_and_copied),
         cmocka_unit_test(random_life_matches_an_array),
