@@ -28,7 +28,7 @@ enum config_watch_topic {
     /* The rows of statedb_memo_config_version(); the leader; this node's readiness, health and
      * damage; a step of the trusted time. */
     CONFIG_WATCH_CLUSTER = 1 << 0,
-    CONFIG_WATCH_ACCOUNTS = 1 << 1, /* KEYSPACE_USERS, which each logout changes */
+    CONFIG_WATCH_ACCOUNTS = 1 << 1, /* KEYSPACE_USERS */
 };
 
 /* topics: bits. Aborts if the process has no file descriptor left. */

@@ -56,6 +56,19 @@ void admin_hooks_sort(struct admin_hooks_ask *ask)
     ask->row_count = kept;
 }
 
+/* How the keys of a user's rows compare with a key. 0: that is one of them. */
+static int hooks_compare_user(struct span user, const char *key)
+{
+    const int order = strncmp(user.ptr, key, user.size);
+    return order ? order : '/' - (unsigned char)key[user.size];
+}
+
+bool admin_hooks_wants(const struct admin_hooks_ask *ask, struct span user)
+{
+    return (!ask->after || hooks_compare_user(user, ask->after) >= 0) &&
+           (!ask->has_more || hooks_compare_user(user, ask->rows[ask->rows_max - 1].key) <= 0);
+}
+
 void admin_hooks_add(struct admin_hooks_ask *ask, const struct admin_hooks_session *row)
 {
     CLEANUP(strbuf_done) struct strbuf key = {0};

@@ -83,6 +83,9 @@ struct admin_hooks_ask {
 bool admin_hooks_matches(const struct admin_hooks_ask *ask, const char *user,
                          const char *resource);
 
+/* False if admin_hooks_add() would drop every row of this user. */
+bool admin_hooks_wants(const struct admin_hooks_ask *ask, struct span user);
+
 /* Adds a copy of a row, if it can be among the first rows_max of the page. */
 void admin_hooks_add(struct admin_hooks_ask *ask, const struct admin_hooks_session *row);
 

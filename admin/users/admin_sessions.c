@@ -19,6 +19,7 @@
 #include "proto/rpc/rpc_message.h"
 #include "replication/raft/command.h"
 #include "replication/read/read.h"
+#include "replication/read/read_session_keys.h"
 #include "replication/replica.h"
 
 enum { SESSIONS_DEADLINE_MS = 1000 }; /* the list is useful without other nodes' details */
@@ -158,8 +159,37 @@ static void session_add_stored(struct session_ask *own, const Store__SessionRow 
     if (row->session_id.len == sizeof(session.id)) {
         memcpy(session.id, row->session_id.data, sizeof(session.id));
         admin_hooks_add(&own->ask, &session);
-        own->stored_count++;
     }
+}
+
+/* Reads only those that may be on the page, and counts the others by their keys. */
+static int sessions_add_stored(struct session_ask *own, const struct statedb_view *view)
+{
+    uint64_t ended_count = 0;
+    int rc = 0;
+
+    if (own->ask.user) {
+        READ_EACH (read_sessions_of, it, view, span_text(own->ask.user), &rc) {
+            session_add_stored(own, it.row);
+            own->stored_count++;
+        }
+        return rc;
+    }
+    READ_EACH (read_session_keys, it, view, &rc) {
+        READ_OWNED Store__SessionRow *row = NULL;
+        own->stored_count++;
+        if (!admin_hooks_wants(&own->ask, it.user))
+            continue;
+        const int found = read_session(view, it.id, &row);
+        if (found < 0)
+            return found;
+        if (row && !row->ended_us)
+            session_add_stored(own, row);
+    }
+    if (rc == 0)
+        rc = read_session_keys_ended(view, &ended_count);
+    own->stored_count -= MIN(own->stored_count, ended_count);
+    return rc;
 }
 
 static struct span session_id(const Admin__Session *session)
@@ -233,14 +263,7 @@ static void sessions_listed(struct admin_hooks_ask *ask, void *owner)
     if (!call)
         return;
     const struct statedb_view *view = replica_view(services_context_of(call)->replica);
-    int rc = 0;
-    if (ask->user) {
-        READ_EACH (read_sessions_of, it, view, span_text(ask->user), &rc)
-            session_add_stored(own, it.row);
-    } else {
-        READ_EACH (read_sessions, it, view, &rc)
-            session_add_stored(own, it.row);
-    }
+    const int rc = sessions_add_stored(own, view);
     admin_hooks_sort(ask);
     if (rc < 0)
         rpc_call_fail(call, rpc_status_of_err(rc), NULL, "the store cannot be read");

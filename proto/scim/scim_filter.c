@@ -332,6 +332,22 @@ const char *scim_filter_required(const struct scim_filter *filter, const char *n
                : NULL;
 }
 
+const char *scim_filter_required_text(const struct scim_filter *filter, bool *ret_is_prefix)
+{
+    if (filter->op == FILTER_AND) {
+        const char *text = scim_filter_required_text(filter->left, ret_is_prefix);
+        return text ? text : scim_filter_required_text(filter->right, ret_is_prefix);
+    }
+    if ((filter->op != FILTER_EQ && filter->op != FILTER_SW) || !filter->value[0] ||
+        scim_schema_last(&filter->path)->parts)
+        return NULL;
+    for (size_t i = 0; i < filter->path.count; i++)
+        if (filter->path.at[i]->flags & (SCIM_SCHEMA_BOOLEAN | SCIM_SCHEMA_MULTI | SCIM_SCHEMA_READ_ONLY))
+            return NULL;
+    *ret_is_prefix = filter->op == FILTER_SW;
+    return filter->value;
+}
+
 bool scim_filter_reads(const struct scim_filter *filter, const char *name)
 {
     if (filter->path.count > 0)

@@ -40,6 +40,10 @@ bool scim_filter_matches(const struct scim_filter *filter, const json_t *object)
 /* The text that every match has in this attribute or in its part "value"; or NULL. */
 const char *scim_filter_required(const struct scim_filter *filter, const char *name);
 
+/* A text that every match has, or with *ret_is_prefix begins with, in an attribute that a
+ * client sets and that is not multi-valued or part of one; or NULL. Case may differ. */
+const char *scim_filter_required_text(const struct scim_filter *filter, bool *ret_is_prefix);
+
 /* Whether the filter reads this attribute. */
 bool scim_filter_reads(const struct scim_filter *filter, const char *name);
 

@@ -5,7 +5,6 @@ build/bench/idle.json."""
 
 import argparse
 import contextlib
-import ctypes
 import json
 import os
 import statistics
@@ -15,20 +14,12 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 import regression
-from admin.thread_use import wakeups
+from admin.thread_use import cpu_s, wakeups
 from release.released import PREVIOUS
-from server import ROOT, Cluster, Server
+from server import ROOT, Cluster
 
 TARGETS = {1: 0.6, 3: 0.75}  # by the number of nodes
 SETTLE_S = 25  # the first background checks, and the release of memory
-
-
-def cpu_s(node: Server) -> float:
-    """Exact, unlike the ticks in /proc, and with the threads that have ended."""
-    clock = ctypes.c_int()
-    if ctypes.CDLL(None).clock_getcpuclockid(node.process.pid, ctypes.byref(clock)):
-        raise ProcessLookupError(node.name)
-    return time.clock_gettime(clock.value)
 
 
 def used(cluster: Cluster) -> tuple[float, int]:

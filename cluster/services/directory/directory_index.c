@@ -29,9 +29,11 @@ enum { INDEX_QUEUE_MAX = 1024, INDEX_USER_ID = 1 /* the unique index of the fiel
  * terms.
  */
 struct index_record {
+    uint64_t last_seen_us; /* UINT64_MAX: it has a session */
     uint32_t size, terms_at;
     unsigned flags;
     struct directory_login_facts login;
+    bool has_last_seen; /* it is read when a search needs it */
     char address[];
 };
 
@@ -44,11 +46,14 @@ struct directory_index {
 
     struct rwlock changes_lock;        /* held briefly, also by the replication thread */
     struct hashmap changes;            /* addresses; without a domain: in the default one */
+    struct hashmap logins; /* addresses that have gained or lost a session's row */
+    struct hashmap ends; /* keys of KEYSPACE_ENDED */
     bool is_void;                      /* all users must be read */
     struct directory_census published; /* a copy of `census`, while that changes */
 
     struct rwlock lock;
     struct hashmap records; /* by address */
+    struct hashmap shared_stems; /* those that two users have, or have had */
     struct directory_census census;
     struct term_table terms;
     struct directory_remote remote;
@@ -87,13 +92,13 @@ static struct index_record *index_make_record(const struct directory_index_user 
         index_padded(offsetof(struct index_record, address) + address.size + name_size + 2);
     size_t size = at;
 
-    directory_terms_of(user->entry, user->person, arena, &terms);
+    directory_terms_of_local(user->entry, user->person, arena, &terms);
     for (size_t i = 0; i < terms.count; i++)
         size += index_padded(sizeof(struct term) + terms.at[i].text.size + 1);
     struct index_record *record = mem_zeroed(1, size);
     record->size = (uint32_t)size;
     record->terms_at = (uint32_t)at;
-    record->flags = user->flags;
+    record->flags = user->flags | (user->entry->sip_digests[0] ? 0U : DIRECTORY_INDEX_NO_SIP_PASSWORD);
     record->login = user->login;
     memcpy(record->address, address.ptr, address.size);
     memcpy(record->address + address.size + 1, name, name_size);
@@ -121,6 +126,38 @@ static void index_put_remote(struct directory_index *index,
     directory_remote_put(&index->remote, remote, &terms);
 }
 
+static struct index_record *index_record_of(const struct term *term)
+{
+    return UNCONST((const void *)((const char *)term - term->offset));
+}
+
+/* The next term of the range that is the stem of a name, or NULL. */
+static const struct term *index_next_stem(struct term_table_range *range)
+{
+    const struct term *term = term_table_next(range);
+    while (term && !(term->fields & DIRECTORY_TERMS_NAME_STEM))
+        term = term_table_next(range);
+    return term;
+}
+
+static void index_add_term(struct directory_index *index, const struct term *term)
+{
+    if (term->fields & DIRECTORY_TERMS_NAME_STEM) {
+        struct term_table_range range = term_table_find(&index->terms, term->text, true);
+        if (index_next_stem(&range))
+            (void)hashmap_set(&index->shared_stems, span_text(term->text), index);
+    }
+    term_table_add(&index->terms, term);
+}
+
+static void index_forget_last_seen(struct index_record *record)
+{
+    if (!record)
+        return;
+    record->has_last_seen = false;
+    record->last_seen_us = 0;
+}
+
 static int index_read_again(struct directory_index *index, struct span address,
                             struct arena *arena)
 {
@@ -135,6 +172,7 @@ static int index_read_again(struct directory_index *index, struct span address,
         index_put_remote(index, &user, arena_text(arena, address), arena);
     else if (!former)
         directory_remote_remove(&index->remote, arena_text(arena, address));
+    index_forget_last_seen(former);
     if (former && record && former->size == record->size &&
         memcmp(former, record, record->size) == 0) {
         free(record);
@@ -148,7 +186,7 @@ static int index_read_again(struct directory_index *index, struct span address,
         term_table_remove(&index->terms, term);
     free(hashmap_remove(&index->records, address));
     while (record && (term = index_next_term(record, term)))
-        term_table_add(&index->terms, term);
+        index_add_term(index, term);
     if (record)
         (void)hashmap_set(&index->records, address, record);
     return rc < 0 ? rc : 0;
@@ -160,6 +198,7 @@ static void index_clear(struct directory_index *index)
     for (size_t at = 0; hashmap_next(&index->records, &at, NULL, &record);)
         free(record);
     hashmap_done(&index->records);
+    hashmap_done(&index->shared_stems);
     directory_census_done(&index->census);
     term_table_done(&index->terms);
     directory_remote_done(&index->remote);
@@ -176,14 +215,29 @@ static struct span index_key_text(struct span key, const struct strbuf *prefix, 
     return span_first(key, span_index(key, '\0'));
 }
 
+static void index_note_session(struct directory_index *index, enum keyspace_cf cf, struct span key, bool is_deleted)
+{
+    rwlock_write(&index->changes_lock);
+    if (cf == KEYSPACE_SESSIONS_OF)
+        (void)hashmap_set(&index->logins, keyspace_text_at(key, 0), index);
+    else if (is_deleted)
+        (void)hashmap_remove(&index->ends, key);
+    else
+        (void)hashmap_set(&index->ends, key, index);
+    rwlock_leave(&index->changes_lock);
+}
+
 static void index_note_change(struct statedb_observer *observer, enum keyspace_cf cf,
                               struct span key, bool is_deleted)
 {
     struct directory_index *index = CONTAINER_OF(observer, struct directory_index, observer);
+    if (cf == KEYSPACE_SESSIONS_OF || cf == KEYSPACE_ENDED) {
+        index_note_session(index, cf, key, is_deleted);
+        return;
+    }
     struct span name = cf == KEYSPACE_USERS ? keyspace_text_at(key, 0)
                                             : index_key_text(key, &index->entry_key, 0);
 
-    (void)is_deleted;
     if (name.size == 0) /* an account without an entry loses or regains its user ID */
         name = index_key_text(key, &index->id_key, 0);
     if (name.size == 0)
@@ -236,6 +290,24 @@ static void index_publish_census(struct directory_index *index)
     rwlock_leave(&index->changes_lock);
 }
 
+/* A session that is gone by now was noted in `logins`, or will be. */
+static void index_follow_sessions(struct directory_index *index)
+{
+    struct span key;
+
+    rwlock_write(&index->changes_lock);
+    CLEANUP(hashmap_done) struct hashmap logins = index->logins, ends = index->ends;
+    index->logins = index->ends = (struct hashmap){0};
+    rwlock_leave(&index->changes_lock);
+    for (size_t at = 0; hashmap_next(&logins, &at, &key, NULL);)
+        index_forget_last_seen(hashmap_find(&index->records, key));
+    for (size_t at = 0; hashmap_next(&ends, &at, &key, NULL);) {
+        READ_OWNED Store__SessionRow *row = NULL;
+        if (read_session(index->view, keyspace_tail(key, KEYSPACE_SESSION_SIZE), &row) == 1)
+            index_forget_last_seen(hashmap_find(&index->records, span_text(row->user)));
+    }
+}
+
 /* Under index->lock. */
 static int index_catch_up(struct directory_index *index)
 {
@@ -252,6 +324,7 @@ static int index_catch_up(struct directory_index *index)
     index->is_void = false;
     rwlock_leave(&index->changes_lock);
 
+    index_follow_sessions(index);
     if (is_void) {
         index_clear(index);
         rc = index->source->list(index->view, index_read_name, &reading);
@@ -322,7 +395,7 @@ struct directory_index *directory_index_new(const struct statedb_view *view,
     struct directory_index *index = mem_zeroed(1, sizeof(*index));
 
     index->observer =
-        (struct statedb_observer){.families = 1U << KEYSPACE_USERS | 1U << KEYSPACE_MENTIONS,
+        (struct statedb_observer){.families = 1U << KEYSPACE_USERS | 1U << KEYSPACE_MENTIONS | 1U << KEYSPACE_SESSIONS_OF | 1U << KEYSPACE_ENDED,
                                   .changed = index_note_change,
                                   .exchanged = index_note_void};
     index->view = view;
@@ -351,6 +424,8 @@ void directory_index_free(struct directory_index *index)
     index_clear(index);
     directory_census_done(&index->published);
     hashmap_done(&index->changes);
+    hashmap_done(&index->logins);
+    hashmap_done(&index->ends);
     strbuf_done(&index->entry_key);
     strbuf_done(&index->id_key);
     strbuf_done(&index->peer_key);
@@ -385,8 +460,11 @@ struct index_search {
 static bool index_probe_finds(const struct directory_terms_probe *probe,
                               const struct term *term)
 {
-    return term->fields & probe->fields &&
-           strncmp(term->text, probe->text, strlen(probe->text) + probe->is_exact) == 0;
+    if (!(term->fields & probe->fields))
+        return false;
+    if (probe->is_within) /* the text may be in the part that is cut off */
+        return strstr(term->text, probe->text) || strlen(term->text) == DIRECTORY_TERMS_TEXT_MAX;
+    return strncmp(term->text, probe->text, strlen(probe->text) + probe->is_exact) == 0;
 }
 
 /* The lowest term that the first successful probe finds, or NULL. */
@@ -397,10 +475,14 @@ static const struct term *index_meets(const struct index_record *record,
     const struct term *lowest = NULL;
     for (size_t i = 0; i < condition->count && !lowest; i++) {
         *ret_probe = i;
-        for (const struct term *term = NULL; (term = index_next_term(record, term));)
-            if (index_probe_finds(&condition->probes[i], term) &&
-                (!lowest || strcmp(term->text, lowest->text) < 0))
+        for (const struct term *term = NULL; (term = index_next_term(record, term));) {
+            if (!index_probe_finds(&condition->probes[i], term))
+                continue;
+            if (condition->probes[i].is_exact) /* a record has each text once */
+                return term;
+            if (!lowest || strcmp(term->text, lowest->text) < 0)
                 lowest = term;
+        }
     }
     return lowest;
 }
@@ -491,28 +573,43 @@ static void index_search_remote(const struct directory_index *index, struct inde
         s->total += directory_remote_search(&index->remote, &query);
 }
 
-static uint64_t index_last_seen(const struct index_search *s, const struct index_record *record)
+static uint64_t index_last_seen(const struct index_search *s, struct index_record *record)
 {
     READ_OWNED Store__UserRow *account = NULL;
+    int rc = 0;
+
+    if (record->has_last_seen)
+        return record->last_seen_us;
     if (read_user(s->view, span_text(record->address), &account) != 1)
         return 0;
-    READ_EACH (read_sessions_of, it, s->view, span_text(record->address), NULL)
-        return UINT64_MAX;
-    return account->last_seen_us;
+    record->last_seen_us = account->last_seen_us;
+    READ_EACH (read_sessions_of, it, s->view, span_text(record->address), &rc) {
+        record->last_seen_us = UINT64_MAX;
+        break;
+    }
+    record->has_last_seen = rc == 0;
+    return record->last_seen_us;
 }
 
-static void index_consider(struct index_search *s, size_t clause,
-                           const struct index_record *record)
+static bool index_is_left_out(const struct directory_index_query *q,
+                              const struct index_record *record)
+{
+    const unsigned kinds = record->login.verifier_kinds;
+
+    return (q->without_roles >> record->login.role & 1U) ||
+           (q->lacks_verifiers && (kinds == 0 || !(q->lacks_verifiers & ~kinds))) ||
+           (q->without_states &&
+            (q->without_states >> directory_login_decide(record->login, record->address, &q->policy).state & 1U));
+}
+
+static void index_consider(struct index_search *s, size_t clause, struct index_record *record)
 {
     const struct directory_index_query *q = s->query;
     const struct term *term = index_meets_all(record, &q->clauses[clause]);
     struct index_hit hit = {
         .address = record->address, .term = "", .is_descending = q->is_descending};
 
-    if (!term || (q->without_roles >> record->login.role & 1U) ||
-        (q->without_states >>
-             directory_login_decide(record->login, record->address, &q->policy).state &
-         1U))
+    if (!term || index_is_left_out(q, record))
         return;
     for (size_t i = 0; i < clause; i++)
         if (index_meets_all(record, &q->clauses[i]))
@@ -550,7 +647,7 @@ index_rarest(const struct directory_index *index, const struct directory_terms_c
                 term_table_find(&index->terms, c->probes[i].text, c->probes[i].is_exact);
             size += term_table_estimate(&range);
         }
-        if (size < least) {
+        if (size < least && !c->probes[0].is_within) {
             least = size;
             rarest = c;
         }
@@ -569,8 +666,7 @@ static void index_walk(const struct directory_index *index, struct index_search 
         struct term_table_range range =
             term_table_find(&index->terms, c->probes[i].text, c->probes[i].is_exact);
         for (const struct term *term = NULL; (term = term_table_next(&range));) {
-            const struct index_record *record =
-                (const void *)((const char *)term - term->offset);
+            struct index_record *record = index_record_of(term);
             size_t probe = 0;
             if (term->fields & c->probes[i].fields && !(record->flags & s->query->without) &&
                 index_meets(record, c, &probe) == term && probe == i)
@@ -615,6 +711,40 @@ int directory_index_search(const struct statedb_view *view,
             arena_copy(arena, span_text(s.hits[query->start + i].address));
     rwlock_leave(&index->lock);
     free(s.hits);
+    return rc;
+}
+
+static int index_compare_spans(const void *one, const void *other)
+{
+    return span_compare(*(const struct span *)one, *(const struct span *)other);
+}
+
+int directory_index_namesakes(const struct statedb_view *view, struct arena *arena,
+                              struct directory_index_result *ret_result)
+{
+    CLEANUP(hashmap_done) struct hashmap found = {0};
+    struct directory_index *index = index_of(view);
+    struct span key;
+
+    *ret_result = (struct directory_index_result){0};
+    if (!index)
+        return ERR_CLOSED;
+    rwlock_write(&index->lock);
+    const int rc = index_catch_up(index);
+    for (size_t at = 0; hashmap_next(&index->shared_stems, &at, &key, NULL);) {
+        struct term_table_range range = term_table_find(&index->terms, arena_text(arena, key), true);
+        const struct term *first = index_next_stem(&range);
+        for (const struct term *term = NULL; first && (term = index_next_stem(&range));) {
+            (void)hashmap_set(&found, span_text(index_record_of(first)->address), index);
+            (void)hashmap_set(&found, span_text(index_record_of(term)->address), index);
+        }
+    }
+    rwlock_leave(&index->lock);
+    ret_result->addresses = arena_zeroed(arena, (hashmap_count(&found) + 1) * sizeof(key));
+    for (size_t at = 0; hashmap_next(&found, &at, &key, NULL);)
+        ret_result->addresses[ret_result->count++] = arena_copy(arena, key);
+    qsort(ret_result->addresses, ret_result->count, sizeof(key), index_compare_spans);
+    ret_result->total = ret_result->count;
     return rc;
 }
 

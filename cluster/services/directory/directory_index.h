@@ -24,6 +24,7 @@ enum directory_index_flag {
     DIRECTORY_INDEX_NO_IM = 1 << 2,
     DIRECTORY_INDEX_REMOTE = 1 << 3,
     DIRECTORY_INDEX_NEEDS_LOGIN = 1 << 4, /* the user's peer has uds.require_authentication */
+    DIRECTORY_INDEX_NO_SIP_PASSWORD = 1 << 5, /* the index sets it, for local users */
 };
 
 struct directory_index_user {
@@ -72,11 +73,11 @@ enum directory_index_order {
     DIRECTORY_INDEX_BY_CLAUSE, /* then by peer and address */
     DIRECTORY_INDEX_BY_TERM,   /* then by the term that meets the first condition, and so on */
     DIRECTORY_INDEX_BY_NAME,   /* directory_user_full_name(); without one, the address */
-    DIRECTORY_INDEX_BY_LAST_SEEN, /* reads the account of each match */
+    DIRECTORY_INDEX_BY_LAST_SEEN, /* users with a session come last */
 };
 
 /* Finds the users who meet any clause that has conditions. A query that includes users of peers
- * must be by clause or by term, ascending, and without `after`, states or roles. */
+ * must be by clause or by term, ascending, and without `after`, states, roles or verifiers. */
 struct directory_index_query {
     struct directory_terms_clause clauses[DIRECTORY_INDEX_CLAUSES_MAX];
     unsigned without;   /* leaves out users with one of these flags */
@@ -85,6 +86,7 @@ struct directory_index_query {
     /* Bits by enum login_reason and enum rpc_role: leaves out users with these. */
     uint64_t without_states;
     uint32_t without_roles;
+    unsigned lacks_verifiers; /* SCRAM_VERIFIER_BIT()s: only users with a password but not these */
     struct directory_login_policy policy; /* for the states */
     enum directory_index_order order;
     bool is_descending;
@@ -104,6 +106,11 @@ struct directory_index_result {
 int directory_index_search(const struct statedb_view *view,
                            const struct directory_index_query *query, struct arena *arena,
                            struct directory_index_result *ret_result);
+
+/* The same for the local users who have a DIRECTORY_TERMS_NAME_STEM in common with another one,
+ * by address. They include all who share a name. */
+int directory_index_namesakes(const struct statedb_view *view, struct arena *arena,
+                              struct directory_index_result *ret_result);
 
 /* Reads a user that a search has found. Returns as the source does. */
 int directory_index_read(const struct statedb_view *view, struct span address,

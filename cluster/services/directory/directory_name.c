@@ -9,6 +9,7 @@
 #include "base/util/utf8.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/directory/directory_domain.h"
+#include "cluster/services/directory/directory_index.h"
 #include "proto/rpc/object/object_rules.h"
 #include "replication/read/read_object.h"
 #include "replication/replica.h"
@@ -193,11 +194,17 @@ static bool name_report_user(struct name_walk *walk, const Admin__EndUser *user)
 void directory_name_report(struct check_report *report)
 {
     struct name_walk walk = {.report = report, .view = replica_view(report->services->replica)};
-    int rc = 0;
-    DIRECTORY_USER_EACH (user, walk.view, SPAN(""), &rc)
-        if (!name_report_user(&walk, user))
-            break;
+    CLEANUP(arena_done) struct arena arena = {0};
+    struct directory_index_result found;
+    int rc = directory_index_namesakes(walk.view, &arena, &found);
 
+    for (size_t i = 0; rc >= 0 && i < found.count; i++) {
+        CLEANUP(arena_wipe) struct arena scratch = {0};
+        Admin__EndUser *user = NULL;
+        rc = directory_user_by_address(walk.view, found.addresses[i], &scratch, &user);
+        if (rc == 1 && !name_report_user(&walk, user))
+            break;
+    }
     hashmap_done(&walk.reported);
     if (rc < 0 || walk.rc < 0)
         check_report_add(report, "users.names", CHECK_REPORT_FAIL, NULL,

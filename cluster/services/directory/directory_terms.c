@@ -6,6 +6,8 @@
 #include "base/util/cleanup.h"
 #include "base/util/decimal.h"
 #include "base/util/strbuf.h"
+#include "cluster/services/directory/directory_user.h"
+#include "proto/json/json_document.h"
 
 #define TERMS_ANYONE "*"
 
@@ -226,14 +228,40 @@ static void terms_add_names(struct directory_terms *terms, const Admin__EndUser 
     (void)terms_add_words(terms, DIRECTORY_TERMS_NICK_WORD, part, span_text(person->name));
 }
 
-void directory_terms_of(const Admin__EndUser *user, const Store__Person *person,
-                        struct arena *arena, struct directory_terms *ret_terms)
+static void terms_add_stem(struct directory_terms *terms, const char *name)
 {
-    struct directory_terms *terms = ret_terms;
+    const struct span plain = directory_user_unescape(span_text(name), terms->arena);
+    const struct span stem = span_first(plain, span_index(plain, '@'));
+    const char *folded = stem.size ? directory_user_fold_id(stem, terms->arena) : NULL;
 
+    terms_add(terms, DIRECTORY_TERMS_NAME_STEM,
+              folded ? span_text(folded) : terms_lower(plain, terms->arena));
+}
+
+/* NOLINTNEXTLINE(misc-no-recursion): a stored resource has its schema's depth */
+static void terms_add_scim(struct directory_terms *terms, json_t *object)
+{
+    for (void *at = json_object_iter(object); at; at = json_object_iter_next(object, at)) {
+        json_t *value = json_object_iter_value(at);
+        if (json_is_string(value))
+            terms_add_value(terms, DIRECTORY_TERMS_SCIM_VALUE, json_string_value(value));
+        else if (strcmp(json_object_iter_key(at), "meta") != 0)
+            terms_add_scim(terms, value);
+    }
+}
+
+static void terms_begin(struct directory_terms *terms, struct arena *arena)
+{
     terms->count = 0;
     terms->arena = arena;
     terms_add(terms, DIRECTORY_TERMS_ANYONE, SPAN(TERMS_ANYONE));
+}
+
+static void terms_add_user(struct directory_terms *terms, const Admin__EndUser *user,
+                           const Store__Person *person)
+{
+    struct arena *arena = terms->arena;
+
     terms_add_value(terms, DIRECTORY_TERMS_ADDRESS, user->address);
     terms_add_value(terms, DIRECTORY_TERMS_ID, user->name);
     terms_add_value(terms, DIRECTORY_TERMS_UUID, user->uuid);
@@ -254,6 +282,32 @@ void directory_terms_of(const Admin__EndUser *user, const Store__Person *person,
     terms_add_names(terms, user, person);
 }
 
+void directory_terms_of(const Admin__EndUser *user, const Store__Person *person,
+                        struct arena *arena, struct directory_terms *ret_terms)
+{
+    terms_begin(ret_terms, arena);
+    terms_add_user(ret_terms, user, person);
+}
+
+/* Its own terms come first, so that a profile with very many words displaces none. */
+void directory_terms_of_local(const Admin__EndUser *user, const Store__Person *person,
+                              struct arena *arena, struct directory_terms *ret_terms)
+{
+    const char *const names[] = {user->name, user->address, user->directory_uri,
+                                 user->user_principal_name, user->mail};
+
+    terms_begin(ret_terms, arena);
+    for (size_t i = 0; i < COUNT_OF(names); i++)
+        if (names[i][0])
+            terms_add_stem(ret_terms, names[i]);
+    if (user->n_scim_keys > 0 && user->scim_resource[0]) {
+        json_auto_t *resource = json_document_parse(span_text(user->scim_resource), 0, NULL);
+        terms_add_value(ret_terms, DIRECTORY_TERMS_SCIM_SOURCE, user->scim_keys[0]);
+        terms_add_scim(ret_terms, resource);
+    }
+    terms_add_user(ret_terms, user, person);
+}
+
 /* ---- Conditions ------------------------------------------------------------------------- */
 
 static struct directory_terms_condition *terms_append(struct directory_terms_clause *clause,
@@ -271,7 +325,7 @@ static void terms_probe(struct directory_terms_condition *condition, uint32_t fi
 {
     if (text.size > 0)
         condition->probes[condition->count++] =
-            (struct directory_terms_probe){fields, text.ptr, is_exact};
+            (struct directory_terms_probe){.fields = fields, .text = text.ptr, .is_exact = is_exact};
 }
 
 void directory_terms_want_words(struct directory_terms_clause *clause, uint32_t fields,
@@ -360,4 +414,25 @@ bool directory_terms_want_like(struct directory_terms_clause *clause, uint32_t f
         directory_terms_want_value(clause, fields, literal, literal.size == pattern.size,
                                    arena);
     return literal.size > 0;
+}
+
+void directory_terms_want_local_like(struct directory_terms_clause *clause, uint32_t fields,
+                                     struct span pattern, struct arena *arena)
+{
+    struct span longest = SPAN("");
+
+    if (directory_terms_want_like(clause, fields, pattern, arena))
+        return;
+    for (struct span rest = terms_lower(pattern, arena); rest.size > 0;) {
+        const struct span part = span_first(rest, strcspn(rest.ptr, "%_\\"));
+        const struct span literal = fields & TERMS_DIGITS ? terms_number(part, arena).digits : part;
+        longest = literal.size > longest.size ? literal : longest;
+        rest = span_from(rest, part.size + 1);
+    }
+    if (longest.size == 0)
+        return;
+    struct directory_terms_condition *condition = terms_append(clause, arena);
+    terms_probe(condition, fields, span_text(arena_text(arena, longest)), false);
+    condition->probes[0].is_within = true;
+    directory_terms_want_all(clause, arena);
 }

@@ -47,6 +47,11 @@ enum directory_terms_field {
     DIRECTORY_TERMS_E164 = 1 << 23,
     DIRECTORY_TERMS_E164_NATIONAL = 1 << 24,
     DIRECTORY_TERMS_ANYONE = 1 << 25, /* a term that all users have */
+    /* Only of local users. Two who share a name have the same stem: its text up to the first
+     * '@', folded. */
+    DIRECTORY_TERMS_NAME_STEM = 1 << 26,
+    DIRECTORY_TERMS_SCIM_SOURCE = 1 << 27, /* the uuid of the source that has the user */
+    DIRECTORY_TERMS_SCIM_VALUE = 1 << 28,  /* the resource's texts outside arrays and `meta` */
 
     DIRECTORY_TERMS_ENTRY_NAME = DIRECTORY_TERMS_FIRST_WORD | DIRECTORY_TERMS_MIDDLE_WORD |
                                  DIRECTORY_TERMS_LAST_WORD | DIRECTORY_TERMS_DISPLAY_WORD |
@@ -69,6 +74,9 @@ struct directory_terms {
 void directory_terms_of(const Admin__EndUser *user, const Store__Person *person,
                         struct arena *arena, struct directory_terms *ret_terms);
 
+void directory_terms_of_local(const Admin__EndUser *user, const Store__Person *person,
+                              struct arena *arena, struct directory_terms *ret_terms);
+
 /* A stable key of 53 bits for an SQL row that is stored without one. Users have the owner
  * "user" and their address as the name. */
 uint64_t directory_terms_row_number(const char *owner, struct span name);
@@ -80,6 +88,7 @@ struct directory_terms_condition {
         uint32_t fields;
         const char *text; /* the beginning of the term */
         bool is_exact;
+        bool is_within; /* the text may be anywhere in the term; only for local users */
     } probes[DIRECTORY_TERMS_PROBES_MAX];
     size_t count;
     struct directory_terms_condition *next;
@@ -114,3 +123,7 @@ void directory_terms_want_text(struct directory_terms_clause *clauses, struct sp
  * pattern begins with a wildcard. fields: whole values, or the digits of numbers. */
 bool directory_terms_want_like(struct directory_terms_clause *clause, uint32_t fields,
                                struct span pattern, struct arena *arena);
+/* The same for a pattern with any literal text, and only for local users. After a leading
+ * wildcard, the search looks at the terms of each. */
+void directory_terms_want_local_like(struct directory_terms_clause *clause, uint32_t fields,
+                                     struct span pattern, struct arena *arena);

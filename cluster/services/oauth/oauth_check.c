@@ -7,6 +7,7 @@
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/directory/directory_domain.h"
+#include "cluster/services/directory/directory_index.h"
 #include "cluster/services/directory/directory_user.h"
 #include "cluster/services/ldap/ldap_auth.h"
 #include "proto/auth/address.h"
@@ -100,21 +101,17 @@ static void oauth_check_verifiers(struct check_report *c, const struct statedb_v
                                   unsigned offered)
 {
     CLEANUP(arena_done) struct arena arena = {0};
-    struct lockout users = {0};
-    READ_EACH (read_users, it, view, SPAN(""), SIZE_MAX, NULL) {
-        const unsigned kinds = verifier_record_kinds(it.row->verifiers, it.row->n_verifiers);
-        if (kinds == 0 || it.row->is_disabled || (offered & ~kinds) == 0)
-            continue;
-        if (users.count++ == 0)
-            users.example = arena_text(&arena, it.user);
-    }
-    if (users.count > 0)
+    struct directory_index_query query = {.without = DIRECTORY_INDEX_REMOTE | DIRECTORY_INDEX_DISABLED, .lacks_verifiers = offered, .max = 1};
+    struct directory_index_result users;
+
+    directory_terms_want_all(query.clauses, &arena);
+    if (offered && directory_index_search(view, &query, &arena, &users) == 0 && users.count > 0)
         check_report_add(
             c, "auth.verifiers", CHECK_REPORT_WARN,
             "set auth.scram_mechanisms to none until they have logged in",
             "some SCRAM mechanisms are not offered, because users have imported credentials, "
-            "until they log in with PLAIN or change their password: %zu, such as %s",
-            users.count, users.example);
+            "until they log in with PLAIN or change their password: %zu, such as %.*s",
+            (size_t)users.total, SPAN_ARG(users.addresses[0]));
 }
 
 void oauth_check_run(struct check_report *c)

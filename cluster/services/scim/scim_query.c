@@ -2,6 +2,7 @@
 #include "cluster/services/scim/scim_query.h"
 
 #include "base/util/decimal.h"
+#include "cluster/services/directory/directory_index.h"
 #include "cluster/services/scim/scim_group.h"
 #include "cluster/services/scim/scim_user.h"
 #include "proto/scim/scim_discovery.h"
@@ -46,7 +47,7 @@ static bool query_matches(struct query *q, struct span key)
     if (++q->scanned > QUERY_SCAN_MAX || r->member_count > QUERY_MEMBERS_MAX)
         return scim_error_set(&r->error, 400, "tooMany",
                               "the filter examines too many resources; use eq with id, "
-                              "externalId, userName, emails or a group's displayName");
+                              "externalId, a name, emails or a group's displayName");
     json_auto_t *resource = r->type->read(r, key, scim_filter_reads(q->filter, "members"));
     return resource && scim_filter_matches(q->filter, resource);
 }
@@ -68,6 +69,36 @@ static void query_visit(struct query *q, struct span key)
     (void)json_array_append_new(q->page, resource);
 }
 
+/* Finds the source's users in the directory index. Returns false if that cannot narrow the
+ * filter. */
+static bool query_visit_users(struct query *q)
+{
+    struct scim_request *r = q->request;
+    bool is_prefix = false;
+    const char *text = q->filter ? scim_filter_required_text(q->filter, &is_prefix) : NULL;
+    struct directory_index_query query = {.without = DIRECTORY_INDEX_REMOTE,
+                                          .start = text ? 0 : MAX(q->start, 1) - 1,
+                                          .max = text ? QUERY_SCAN_MAX + 1 : q->max};
+    struct directory_index_result found;
+
+    if (q->filter && !text)
+        return false;
+    directory_terms_want_value(query.clauses, DIRECTORY_TERMS_SCIM_SOURCE,
+                               span_text(r->source->uuid), true, &r->arena);
+    if (text)
+        directory_terms_want_value(query.clauses, DIRECTORY_TERMS_SCIM_VALUE, span_text(text),
+                                   !is_prefix, &r->arena);
+    const int rc = directory_index_search(r->view, &query, &r->arena, &found);
+    if (rc < 0)
+        (void)scim_request_fail_store(r, rc);
+    q->total = query.start; /* users are the first type */
+    for (size_t i = 0; i < found.count && !r->error.status; i++)
+        query_visit(q, found.addresses[i]);
+    if (!text)
+        q->total = found.total;
+    return true;
+}
+
 static void query_visit_type(struct query *q)
 {
     struct scim_request *r = q->request;
@@ -87,6 +118,8 @@ static void query_visit_type(struct query *q)
         const char *value = scim_filter_required(q->filter, *name);
         key = value ? scim_request_key(r, *name, value) : key;
     }
+    if (type == &scim_user_type && key == r->source->uuid && query_visit_users(q))
+        return;
     READ_EACH (read_object_indexed, it, r->view, type->kind->id, index, span_text(key), &rc) {
         query_visit(q, it.key);
         if (r->error.status)

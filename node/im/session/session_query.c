@@ -95,6 +95,9 @@ static void session_query_worker(struct admin_hooks_ask *ask, struct im_worker *
             session_query_count(ask, u);
             continue;
         }
+        if ((ask->user && strcmp(ask->user, u->name) != 0) ||
+            (ask->verb == ADMIN_HOOKS_LIST && !admin_hooks_wants(ask, span_text(u->name))))
+            continue;
         while (next) {
             const struct live_session *l = next;
             next = l->next;

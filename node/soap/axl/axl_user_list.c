@@ -91,7 +91,7 @@ void axl_user_list_find(struct axl_call *call, axl_object_each_fn each,
         .then = done,
         .walk = walk};
     for (size_t i = 0; criteria && i < COUNT_OF(user_criteria); i++)
-        (void)directory_terms_want_like(
+        directory_terms_want_local_like(
             l->query.clauses, user_criteria[i].fields,
             span_text(axl_call_child_text(criteria, user_criteria[i].tag)), call->arena);
     if (!l->query.clauses[0].first)

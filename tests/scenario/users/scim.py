@@ -67,6 +67,30 @@ def console_login(name, password):
 
 
 @case
+def filters_and_pages_follow_the_resources() -> None:
+    scim, other = source("filtered"), source("unfiltered")
+    other.add_user(f"stranger@{DOMAIN}", name={"familyName": "Park"})
+    ids = [scim.add_user(f"filtered{n}@{DOMAIN}", name={"familyName": family}, active=True,
+                         **{ENTERPRISE: {"department": department}})
+           for n, (family, department) in enumerate(
+               (("Park", "Sales"), ("PARKER", "Sales"), ("Lee", "Park")))]
+    scim.patch(f"Users/{ids[2]}", ("replace", "title", 'The "Boss"'))
+    for text, wanted in (('name.familyName eq "park"', [0]), ('name.familyName sw "Park"', [0, 1]),
+                         ('department eq "Sales" and name.familyName ew "er"', [1]),
+                         ('name.familyName eq "Lee" or name.familyName eq "Park"', [0, 2]),
+                         ('not (name.familyName eq "Park")', [1, 2]), ("active eq true", [0, 1, 2]),
+                         ('title eq "the \\"boss\\""', [2]), ('name.familyName eq "Kim"', [])):
+        expect(scim.find("Users", text) == [ids[n] for n in wanted], text)
+    for start, count, wanted in ((1, 2, [0, 1]), (3, 2, [2]), (4, 2, []), (0, 0, [])):
+        page = scim.call("GET", "Users", startIndex=start, count=count)
+        expect(page["totalResults"] == 3, page)
+        expect([one["id"] for one in page["Resources"]] == [ids[n] for n in wanted], page)
+    scim.call("DELETE", f"Users/{ids[0]}", status=204)
+    expect(scim.find("Users", 'name.familyName sw "Park"') == [ids[1]], "a deleted user is found")
+    expect(scim.call("GET", "Users")["totalResults"] == 2, "a deleted user counts")
+
+
+@case
 def a_users_life_at_entra_id():
     scim = source("entra")
     expect(scim.find("Users", f'userName eq "erin@{DOMAIN}"') == [])

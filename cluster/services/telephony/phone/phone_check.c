@@ -7,6 +7,7 @@
 #include "base/util/cleanup.h"
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/core/services_context.h"
+#include "cluster/services/directory/directory_index.h"
 #include "cluster/services/directory/directory_user.h"
 #include "cluster/services/telephony/phone/phone_host.h"
 #include "cluster/services/telephony/phone/phone_line.h"
@@ -129,13 +130,16 @@ static void phone_check_plain_clients(struct check_report *c, const struct state
                                       struct arena *arena)
 {
     Admin__IncomingAcl **acls = NULL;
-    size_t acl_count = 0, user_count = 0;
+    struct directory_index_query query = {.without = DIRECTORY_INDEX_REMOTE | DIRECTORY_INDEX_NO_SIP_PASSWORD};
+    struct directory_index_result users;
+    size_t acl_count = 0;
 
     if (c->services->node->listeners.names_sip)
         return;
     (void)OBJECT_ALL(view, kinds_phone_acl, arena, &acls, &acl_count);
-    DIRECTORY_USER_EACH (user, view, SPAN(""), NULL)
-        user_count += user->sip_digests[0] != '\0';
+    directory_terms_want_all(query.clauses, arena);
+    (void)directory_index_search(view, &query, arena, &users);
+    const size_t user_count = users.total;
     if (acl_count + user_count > 0)
         check_report_add(
             c, "phone.plain_sip", CHECK_REPORT_WARN,

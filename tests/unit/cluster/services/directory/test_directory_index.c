@@ -12,7 +12,7 @@
 static struct store store;
 static struct directory_index *directory;
 static size_t read_count;
-static const char *carol_name = "";
+static const char *carol_name = "", *carol_mail = "";
 static bool is_remote; /* each user is at a peer of its own */
 
 /* Accounts from the store, with names and numbers from here. */
@@ -34,6 +34,7 @@ static int source_read(const struct statedb_view *view, struct span address,
     } else if (rc == 1 && span_is(address, STORE_CAROL) &&
                read_node_has_level(view, COMMAND_LEVEL)) { /* a read whose error is dropped */
         ret_user->entry->last_name = store_text(&store, carol_name);
+        ret_user->entry->mail = store_text(&store, carol_mail);
     }
     return rc;
 }
@@ -213,6 +214,79 @@ static void a_failed_read_leaves_nothing_out_of_the_index(void **state)
     carol_name = "";
 }
 
+static const char *names_of(const struct directory_index_result *result)
+{
+    CLEANUP(strbuf_done) struct strbuf out = {0};
+
+    for (size_t i = 0; i < result->count; i++)
+        strbuf_printf(&out, "%s%.*s", i ? " " : "", (int)span_index(result->addresses[i], '@'),
+                      result->addresses[i].ptr);
+    return store_text(&store, strbuf_span(&out).ptr);
+}
+
+static const char *names_for(const struct directory_index_query *query)
+{
+    struct directory_index_result result;
+
+    assert_int_equal(directory_index_search(store_view(&store), query, &store.arena, &result), 0);
+    return names_of(&result);
+}
+
+static void the_order_by_last_seen_follows_the_sessions(void **state)
+{
+    struct directory_index_query query = {.order = DIRECTORY_INDEX_BY_LAST_SEEN, .is_descending = true, .max = 2};
+    (void)state;
+
+    directory_terms_want_all(query.clauses, &store.arena);
+    (void)names_for(&query);
+    (void)store_bind(&store, 'x', STORE_ALICE, "desk", true);
+    (void)store_bind(&store, 'y', STORE_BOB, "desk", true);
+    assert_string_equal(names_for(&query), "bob alice");
+    (void)store_end(&store, 'y', 1, -1, true); /* its row stays */
+    assert_string_equal(names_for(&query), "alice bob");
+    (void)store_end(&store, 'x', 1, -1, false);
+    (void)store_bind(&store, 'z', STORE_BOB, "desk", true);
+    assert_string_equal(names_for(&query), "bob alice");
+}
+
+static void a_pattern_may_begin_with_a_wildcard(void **state)
+{
+    static const struct {
+        uint32_t fields;
+        const char *pattern, *names;
+    } rows[] = {
+        {DIRECTORY_TERMS_ID, "%O%", "bob carol"}, {DIRECTORY_TERMS_ID, "_l%ice", "alice"},
+        {DIRECTORY_TERMS_ID, "bo%", "bob"},       {DIRECTORY_TERMS_ID, "%zz", ""},
+        {DIRECTORY_TERMS_LAST, "%ice", ""},       {DIRECTORY_TERMS_PHONE, "%555-01%", "bob"},
+    };
+    (void)state;
+
+    for (size_t i = 0; i < COUNT_OF(rows); i++) {
+        struct directory_index_query query = {.max = 10};
+        directory_terms_want_local_like(query.clauses, rows[i].fields, span_text(rows[i].pattern), &store.arena);
+        assert_string_equal(names_for(&query), rows[i].names);
+    }
+}
+
+static const char *namesakes(const char *mail)
+{
+    struct directory_index_result result;
+
+    carol_mail = mail;
+    (void)store_password(&store, STORE_CAROL, 10000, STORE__USER_PUT__MODE__REPLACE);
+    assert_int_equal(directory_index_namesakes(store_view(&store), &store.arena, &result), 0);
+    return names_of(&result);
+}
+
+static void users_who_share_a_name_are_namesakes(void **state)
+{
+    (void)state;
+    assert_string_equal(namesakes("carol@other.example"), "");
+    assert_string_equal(namesakes("ALICE@demo.example"), "alice carol");
+    assert_string_equal(namesakes("alan@demo.example"), ""); /* only a word of Bob's */
+    assert_string_equal(namesakes(""), "");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -220,6 +294,9 @@ int main(void)
         cmocka_unit_test_setup_teardown(names_are_found_however_they_are_typed, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(pages_keep_the_order, setup, teardown),
+        cmocka_unit_test_setup_teardown(the_order_by_last_seen_follows_the_sessions, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_pattern_may_begin_with_a_wildcard, setup, teardown),
+        cmocka_unit_test_setup_teardown(users_who_share_a_name_are_namesakes, setup, teardown),
         cmocka_unit_test_setup_teardown(users_of_peers_are_sorted_by_term_too, setup, teardown),
         cmocka_unit_test_setup_teardown(only_changed_users_are_read_again, setup, teardown),
         cmocka_unit_test_setup_teardown(a_failed_read_leaves_nothing_out_of_the_index, setup,
