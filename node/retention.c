@@ -25,13 +25,13 @@
 #include "replication/read/read_node.h"
 #include "replication/read/read_time.h"
 #include "replication/replica.h"
+#include "replication/step_pace.h"
 
 enum {
     RETENTION_ROUND_MS = 3600000, /* between rounds */
     RETENTION_SOON_MS = 60000,    /* the same while the disk is in its reserve */
     RETENTION_LOOK_MS = 5000,     /* for that, and for a changed policy */
     RETENTION_STEP_MS = 50,       /* between steps that only skip users */
-    RETENTION_STEP_ROWS = 4,      /* messages per step; users' commands wait behind it */
     RETENTION_INBOX_ROWS = 64,  /* the oldest of an inbox, which show whether it needs a step */
     RETENTION_STEP_USERS = 100, /* users without expired messages that one step skips */
 };
@@ -98,6 +98,8 @@ static void retention_finish(struct retention *r)
     free(r);
 }
 
+static void retention_due(struct wheel_timer *timer, void *arg);
+
 static void retention_answered(int rc, const Store__Result *result, void *arg)
 {
     struct retention *r = arg;
@@ -124,9 +126,11 @@ static void retention_answered(int rc, const Store__Result *result, void *arg)
     }
     if (r->is_in_record && rc == 0)
         *(r->is_in_imported ? &r->imported_after_us : &r->record_after) = result->number;
-    /* A slow disk or a busy cluster lengthens the step, and so the pause. */
-    loop_timer_after(r->config.loop, &r->timer,
-                     1 + loop_now_ms(r->config.loop) - r->proposed_ms);
+    const uint64_t pause_ms = step_pace_pause_ms(loop_now_ms(r->config.loop) - r->proposed_ms);
+    if (r->has_more && pause_ms == 0)
+        retention_due(&r->timer, r);
+    else
+        loop_timer_after(r->config.loop, &r->timer, pause_ms);
 }
 
 /* The last entry that has changed a policy or set the time back; 0: no marks are needed. */
@@ -277,7 +281,7 @@ static void retention_trim(struct retention *r, uint64_t before_us)
     Store__ArchiveTrim trim = STORE__ARCHIVE_TRIM__INIT;
     trim.user = r->user.size ? r->user.data : (char *)"";
     trim.before_us = before_us;
-    trim.rows_max = RETENTION_STEP_ROWS;
+    trim.rows_max = STEP_PACE_ROWS;
     trim.is_expiry = r->user.size &&
                      read_node_has_level(replica_view(r->config.replica), LEVEL_KEPT_MESSAGES);
     retention_propose(r, STORE_COMMAND(ARCHIVE_TRIM, archive_trim, &trim));

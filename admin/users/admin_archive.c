@@ -13,8 +13,7 @@
 #include "presenced/admin/v1/deletion.pb-c.h"
 #include "replication/raft/command.h"
 #include "replication/read/read_expiry.h"
-
-enum { ARCHIVE_STEP_ROWS = 32 };
+#include "replication/step_pace.h"
 
 /* ---- Purge ---------------------------------------------------------------------------- */
 
@@ -67,7 +66,7 @@ static void archive_purge_next(struct rpc_call *call)
     Store__ArchiveTrim body = STORE__ARCHIVE_TRIM__INIT;
     body.user = UNCONST(purge->user);
     body.before_us = purge->before_us;
-    body.rows_max = ARCHIVE_STEP_ROWS;
+    body.rows_max = STEP_PACE_ROWS;
     body.is_final = purge->is_final;
     services_propose(call, STORE_COMMAND(ARCHIVE_TRIM, archive_trim, &body), archive_purged);
 }

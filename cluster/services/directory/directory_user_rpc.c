@@ -20,7 +20,6 @@
 #include "cluster/services/directory/directory_team_rpc.h"
 #include "cluster/services/directory/directory_user.h"
 #include "cluster/services/directory/erasure_notice.h"
-#include "cluster/services/directory/user_purge.h"
 #include "cluster/services/grant/grant_credential.h"
 #include "cluster/services/grant/grant_revocation.h"
 #include "cluster/services/object/object_edit.h"
@@ -35,6 +34,7 @@
 #include "replication/read/read_move.h"
 #include "replication/read/read_peer.h"
 #include "replication/read/read_removal.h"
+#include "replication/step_pace.h"
 
 /* ---- Reading -------------------------------------------------------------------------- */
 
@@ -541,7 +541,7 @@ Store__UserRemove directory_user_rpc_removal(const char *user, bool erases)
     Store__UserRemove body = STORE__USER_REMOVE__INIT;
     body.user = UNCONST(user);
     body.keeps_history = !erases;
-    body.rows_max = USER_PURGE_STEP_ROWS;
+    body.rows_max = STEP_PACE_ROWS;
     return body;
 }
 

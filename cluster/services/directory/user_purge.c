@@ -21,6 +21,7 @@
 #include "replication/read/read_purge.h"
 #include "replication/read/read_removal.h"
 #include "replication/replica.h"
+#include "replication/step_pace.h"
 
 enum {
     PURGER_POLL_MS = 1000,
@@ -50,6 +51,8 @@ static void purger_wait(struct purger *p, uint64_t ms)
         loop_timer_after(p->services->loop, &p->timer, ms);
 }
 
+static void purger_poll(struct wheel_timer *timer, void *arg);
+
 static void purger_answered(int rc, const Store__Result *result, void *arg)
 {
     struct purger *p = arg;
@@ -62,7 +65,11 @@ static void purger_answered(int rc, const Store__Result *result, void *arg)
     else if (is_done && !result->has_more && p->user.size > 0)
         log_info("admin: messages of a removed user erased", LOG_STR("user", p->user.data));
     const bool goes_on = is_done || (rc == 0 && refusal_of(result) == REFUSAL_RETAINED);
-    purger_wait(p, goes_on && took_ms < PURGER_POLL_MS ? took_ms : PURGER_POLL_MS);
+    const uint64_t pause_ms = goes_on ? step_pace_pause_ms(took_ms) : PURGER_POLL_MS;
+    if (is_done && result->has_more && pause_ms == 0 && !p->is_closed)
+        purger_poll(&p->timer, p);
+    else
+        purger_wait(p, MIN(pause_ms, PURGER_POLL_MS));
 }
 
 /* ---- Removals whose grace period is over ------------------------------------------------ */
@@ -185,7 +192,7 @@ static void purger_poll(struct wheel_timer *timer, void *arg)
         return;
     }
     step.user = p->user.data;
-    step.rows_max = USER_PURGE_STEP_ROWS;
+    step.rows_max = STEP_PACE_ROWS;
     step.is_purge_step = true;
     services_propose_for(p->services, STORE_COMMAND(USER_REMOVE, user_remove, &step),
                          purger_answered, p);
