@@ -19,7 +19,7 @@ struct config_watch {
     unsigned topics;
     struct wakeup *wakeup;
     uint64_t sent_count; /* under the hub's lock, like the next */
-    bool has_changed; /* while it is set, no further wakeup is sent */
+    bool has_changed;    /* while it is set, no further wakeup is sent */
 
     struct loop *loop;
     struct wheel_timer pause;

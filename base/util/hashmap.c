@@ -87,8 +87,8 @@ void hashmap_done(struct hashmap *m)
     *m = (struct hashmap){0};
 }
 
-/* Each capacity has an order of its own. With the hash's low bits, the keys of one map, added to
- * a smaller one as they are iterated, would form one long run, and take quadratic time. */
+/* Each capacity has an order of its own. With the hash's low bits, the keys of one map, added
+ * to a smaller one as they are iterated, would form one long run, and take quadratic time. */
 static size_t home_of(const struct hashmap *m, uint64_t hash)
 {
     const uint64_t mixed = (hash ^ m->capacity * 0x9e3779b97f4a7c15U) * 0xbf58476d1ce4e5b9U;

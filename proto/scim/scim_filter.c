@@ -342,7 +342,8 @@ const char *scim_filter_required_text(const struct scim_filter *filter, bool *re
         scim_schema_last(&filter->path)->parts)
         return NULL;
     for (size_t i = 0; i < filter->path.count; i++)
-        if (filter->path.at[i]->flags & (SCIM_SCHEMA_BOOLEAN | SCIM_SCHEMA_MULTI | SCIM_SCHEMA_READ_ONLY))
+        if (filter->path.at[i]->flags &
+            (SCIM_SCHEMA_BOOLEAN | SCIM_SCHEMA_MULTI | SCIM_SCHEMA_READ_ONLY))
             return NULL;
     *ret_is_prefix = filter->op == FILTER_SW;
     return filter->value;

@@ -46,13 +46,13 @@ struct directory_index {
 
     struct rwlock changes_lock;        /* held briefly, also by the replication thread */
     struct hashmap changes;            /* addresses; without a domain: in the default one */
-    struct hashmap logins; /* addresses that have gained or lost a session's row */
-    struct hashmap ends; /* keys of KEYSPACE_ENDED */
+    struct hashmap logins;             /* addresses that have gained or lost a session's row */
+    struct hashmap ends;               /* keys of KEYSPACE_ENDED */
     bool is_void;                      /* all users must be read */
     struct directory_census published; /* a copy of `census`, while that changes */
 
     struct rwlock lock;
-    struct hashmap records; /* by address */
+    struct hashmap records;      /* by address */
     struct hashmap shared_stems; /* those that two users have, or have had */
     struct directory_census census;
     struct term_table terms;
@@ -98,7 +98,8 @@ static struct index_record *index_make_record(const struct directory_index_user 
     struct index_record *record = mem_zeroed(1, size);
     record->size = (uint32_t)size;
     record->terms_at = (uint32_t)at;
-    record->flags = user->flags | (user->entry->sip_digests[0] ? 0U : DIRECTORY_INDEX_NO_SIP_PASSWORD);
+    record->flags =
+        user->flags | (user->entry->sip_digests[0] ? 0U : DIRECTORY_INDEX_NO_SIP_PASSWORD);
     record->login = user->login;
     memcpy(record->address, address.ptr, address.size);
     memcpy(record->address + address.size + 1, name, name_size);
@@ -215,7 +216,8 @@ static struct span index_key_text(struct span key, const struct strbuf *prefix, 
     return span_first(key, span_index(key, '\0'));
 }
 
-static void index_note_session(struct directory_index *index, enum keyspace_cf cf, struct span key, bool is_deleted)
+static void index_note_session(struct directory_index *index, enum keyspace_cf cf,
+                               struct span key, bool is_deleted)
 {
     rwlock_write(&index->changes_lock);
     if (cf == KEYSPACE_SESSIONS_OF)
@@ -395,7 +397,8 @@ struct directory_index *directory_index_new(const struct statedb_view *view,
     struct directory_index *index = mem_zeroed(1, sizeof(*index));
 
     index->observer =
-        (struct statedb_observer){.families = 1U << KEYSPACE_USERS | 1U << KEYSPACE_MENTIONS | 1U << KEYSPACE_SESSIONS_OF | 1U << KEYSPACE_ENDED,
+        (struct statedb_observer){.families = 1U << KEYSPACE_USERS | 1U << KEYSPACE_MENTIONS |
+                                              1U << KEYSPACE_SESSIONS_OF | 1U << KEYSPACE_ENDED,
                                   .changed = index_note_change,
                                   .exchanged = index_note_void};
     index->view = view;
@@ -463,7 +466,8 @@ static bool index_probe_finds(const struct directory_terms_probe *probe,
     if (!(term->fields & probe->fields))
         return false;
     if (probe->is_within) /* the text may be in the part that is cut off */
-        return strstr(term->text, probe->text) || strlen(term->text) == DIRECTORY_TERMS_TEXT_MAX;
+        return strstr(term->text, probe->text) ||
+               strlen(term->text) == DIRECTORY_TERMS_TEXT_MAX;
     return strncmp(term->text, probe->text, strlen(probe->text) + probe->is_exact) == 0;
 }
 
@@ -599,7 +603,9 @@ static bool index_is_left_out(const struct directory_index_query *q,
     return (q->without_roles >> record->login.role & 1U) ||
            (q->lacks_verifiers && (kinds == 0 || !(q->lacks_verifiers & ~kinds))) ||
            (q->without_states &&
-            (q->without_states >> directory_login_decide(record->login, record->address, &q->policy).state & 1U));
+            (q->without_states >>
+                 directory_login_decide(record->login, record->address, &q->policy).state &
+             1U));
 }
 
 static void index_consider(struct index_search *s, size_t clause, struct index_record *record)
@@ -732,7 +738,8 @@ int directory_index_namesakes(const struct statedb_view *view, struct arena *are
     rwlock_write(&index->lock);
     const int rc = index_catch_up(index);
     for (size_t at = 0; hashmap_next(&index->shared_stems, &at, &key, NULL);) {
-        struct term_table_range range = term_table_find(&index->terms, arena_text(arena, key), true);
+        struct term_table_range range =
+            term_table_find(&index->terms, arena_text(arena, key), true);
         const struct term *first = index_next_stem(&range);
         for (const struct term *term = NULL; first && (term = index_next_stem(&range));) {
             (void)hashmap_set(&found, span_text(index_record_of(first)->address), index);

@@ -86,7 +86,8 @@ struct directory_index_query {
     /* Bits by enum login_reason and enum rpc_role: leaves out users with these. */
     uint64_t without_states;
     uint32_t without_roles;
-    unsigned lacks_verifiers; /* SCRAM_VERIFIER_BIT()s: only users with a password but not these */
+    unsigned
+        lacks_verifiers; /* SCRAM_VERIFIER_BIT()s: only users with a password but not these */
     struct directory_login_policy policy; /* for the states */
     enum directory_index_order order;
     bool is_descending;

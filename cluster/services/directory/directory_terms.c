@@ -324,8 +324,8 @@ static void terms_probe(struct directory_terms_condition *condition, uint32_t fi
                         struct span text, bool is_exact)
 {
     if (text.size > 0)
-        condition->probes[condition->count++] =
-            (struct directory_terms_probe){.fields = fields, .text = text.ptr, .is_exact = is_exact};
+        condition->probes[condition->count++] = (struct directory_terms_probe){
+            .fields = fields, .text = text.ptr, .is_exact = is_exact};
 }
 
 void directory_terms_want_words(struct directory_terms_clause *clause, uint32_t fields,
@@ -425,7 +425,8 @@ void directory_terms_want_local_like(struct directory_terms_clause *clause, uint
         return;
     for (struct span rest = terms_lower(pattern, arena); rest.size > 0;) {
         const struct span part = span_first(rest, strcspn(rest.ptr, "%_\\"));
-        const struct span literal = fields & TERMS_DIGITS ? terms_number(part, arena).digits : part;
+        const struct span literal =
+            fields & TERMS_DIGITS ? terms_number(part, arena).digits : part;
         longest = literal.size > longest.size ? literal : longest;
         rest = span_from(rest, part.size + 1);
     }

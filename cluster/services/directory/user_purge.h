@@ -5,5 +5,4 @@
 
 #include "cluster/services/core/services_module.h"
 
-
 extern const struct services_module user_purge_module;

@@ -101,7 +101,10 @@ static void oauth_check_verifiers(struct check_report *c, const struct statedb_v
                                   unsigned offered)
 {
     CLEANUP(arena_done) struct arena arena = {0};
-    struct directory_index_query query = {.without = DIRECTORY_INDEX_REMOTE | DIRECTORY_INDEX_DISABLED, .lacks_verifiers = offered, .max = 1};
+    struct directory_index_query query = {.without =
+                                              DIRECTORY_INDEX_REMOTE | DIRECTORY_INDEX_DISABLED,
+                                          .lacks_verifiers = offered,
+                                          .max = 1};
     struct directory_index_result users;
 
     directory_terms_want_all(query.clauses, &arena);

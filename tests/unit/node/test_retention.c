@@ -15,7 +15,11 @@
 
 #define DAY_US (UINT64_C(86400) * 1000000)
 
-enum { MANY = 250, MESSAGES = STEP_PACE_ROWS + 8, STANDARD = STORE__ARCHIVE_POLICY__KIND__STANDARD };
+enum {
+    MANY = 250,
+    MESSAGES = STEP_PACE_ROWS + 8,
+    STANDARD = STORE__ARCHIVE_POLICY__KIND__STANDARD
+};
 
 static struct imworld world;
 static bool is_closed;
@@ -117,7 +121,8 @@ static const struct retention_case retention_cases[] = {
     {"too old only for bob", "0", MESSAGES, STORE__ARCHIVE_POLICY__KIND__DAYS, 99, 0, 0},
     {"expires during the round", "99", 0, STORE__ARCHIVE_POLICY__KIND__DAYS, 150, MESSAGES,
      200},
-    {"the clock is set back", "99", MESSAGES - STEP_PACE_ROWS, STANDARD, 0, MESSAGES - STEP_PACE_ROWS, 1},
+    {"the clock is set back", "99", MESSAGES - STEP_PACE_ROWS, STANDARD, 0,
+     MESSAGES - STEP_PACE_ROWS, 1},
 };
 
 static void retention_case_holds(void **state)

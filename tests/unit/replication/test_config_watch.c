@@ -75,7 +75,13 @@ static bool is_ready(void)
 static int open_world(void **state)
 {
     static const struct replica_events events = {.failed = store_failed};
-    const struct replica_config config = {.data_dir = dir.path, .node_name = "n1", .node_id = 1, .may_create = true, .is_founder = true, .seed = 7, .free_space_min = 1 << 20};
+    const struct replica_config config = {.data_dir = dir.path,
+                                          .node_name = "n1",
+                                          .node_id = 1,
+                                          .may_create = true,
+                                          .is_founder = true,
+                                          .seed = 7,
+                                          .free_space_min = 1 << 20};
     Store__ClusterInit init = STORE__CLUSTER_INIT__INIT;
     Store__UserPut put = STORE__USER_PUT__INIT;
     struct strbuf why = {0};

@@ -130,7 +130,8 @@ static void phone_check_plain_clients(struct check_report *c, const struct state
                                       struct arena *arena)
 {
     Admin__IncomingAcl **acls = NULL;
-    struct directory_index_query query = {.without = DIRECTORY_INDEX_REMOTE | DIRECTORY_INDEX_NO_SIP_PASSWORD};
+    struct directory_index_query query = {.without = DIRECTORY_INDEX_REMOTE |
+                                                     DIRECTORY_INDEX_NO_SIP_PASSWORD};
     struct directory_index_result users;
     size_t acl_count = 0;
 

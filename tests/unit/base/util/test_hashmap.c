@@ -125,7 +125,7 @@ static void a_copy_has_no_long_run(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
- cmocka_unit_test(a_copy_has_no_long_run),
+        cmocka_unit_test(a_copy_has_no_long_run),
         cmocka_unit_test(empty_map_answers),
         cmocka_unit_test(keys_are_bytes_and_copied),
         cmocka_unit_test(random_life_matches_an_array),

@@ -228,13 +228,15 @@ static const char *names_for(const struct directory_index_query *query)
 {
     struct directory_index_result result;
 
-    assert_int_equal(directory_index_search(store_view(&store), query, &store.arena, &result), 0);
+    assert_int_equal(directory_index_search(store_view(&store), query, &store.arena, &result),
+                     0);
     return names_of(&result);
 }
 
 static void the_order_by_last_seen_follows_the_sessions(void **state)
 {
-    struct directory_index_query query = {.order = DIRECTORY_INDEX_BY_LAST_SEEN, .is_descending = true, .max = 2};
+    struct directory_index_query query = {
+        .order = DIRECTORY_INDEX_BY_LAST_SEEN, .is_descending = true, .max = 2};
     (void)state;
 
     directory_terms_want_all(query.clauses, &store.arena);
@@ -263,7 +265,8 @@ static void a_pattern_may_begin_with_a_wildcard(void **state)
 
     for (size_t i = 0; i < COUNT_OF(rows); i++) {
         struct directory_index_query query = {.max = 10};
-        directory_terms_want_local_like(query.clauses, rows[i].fields, span_text(rows[i].pattern), &store.arena);
+        directory_terms_want_local_like(query.clauses, rows[i].fields,
+                                        span_text(rows[i].pattern), &store.arena);
         assert_string_equal(names_for(&query), rows[i].names);
     }
 }
@@ -294,7 +297,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(names_are_found_however_they_are_typed, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(pages_keep_the_order, setup, teardown),
-        cmocka_unit_test_setup_teardown(the_order_by_last_seen_follows_the_sessions, setup, teardown),
+        cmocka_unit_test_setup_teardown(the_order_by_last_seen_follows_the_sessions, setup,
+                                        teardown),
         cmocka_unit_test_setup_teardown(a_pattern_may_begin_with_a_wildcard, setup, teardown),
         cmocka_unit_test_setup_teardown(users_who_share_a_name_are_namesakes, setup, teardown),
         cmocka_unit_test_setup_teardown(users_of_peers_are_sorted_by_term_too, setup, teardown),
