@@ -129,9 +129,19 @@ static void guests_answer(struct rpc_call *call, const char *address)
                       "there is no guest %.200s", address);
 }
 
+/* NULL after failing the call. */
+static const char *guests_address(struct rpc_call *call, const char *text)
+{
+    if (text[0])
+        return directory_account_jid(call, text);
+    rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, "presencectl guest list",
+                  "guest is required");
+    return NULL;
+}
+
 static void guests_get(struct rpc_call *call, const Admin__GuestRequest *request)
 {
-    const char *address = directory_account_jid(call, request->guest);
+    const char *address = guests_address(call, request->guest);
 
     if (address)
         guests_answer(call, address);
@@ -252,7 +262,7 @@ static void guests_invite(struct rpc_call *call, const Admin__InviteGuestRequest
 
 static void guests_extend(struct rpc_call *call, const Admin__ExtendGuestRequest *request)
 {
-    const char *guest = directory_account_jid(call, request->guest);
+    const char *guest = guests_address(call, request->guest);
     const struct guest_plan_caller caller = guests_caller(call);
 
     if (guest)
@@ -261,7 +271,7 @@ static void guests_extend(struct rpc_call *call, const Admin__ExtendGuestRequest
 
 static void guests_set_sponsor(struct rpc_call *call, const Admin__SetSponsorRequest *request)
 {
-    const char *guest = directory_account_jid(call, request->guest);
+    const char *guest = guests_address(call, request->guest);
     const char *sponsor = guest ? directory_account_existing(call, request->sponsor) : NULL;
     const struct guest_plan_caller caller = guests_caller(call);
 
@@ -271,7 +281,7 @@ static void guests_set_sponsor(struct rpc_call *call, const Admin__SetSponsorReq
 
 static void guests_end(struct rpc_call *call, const Admin__GuestRequest *request)
 {
-    const char *guest = directory_account_jid(call, request->guest);
+    const char *guest = guests_address(call, request->guest);
     const struct guest_plan_caller caller = guests_caller(call);
 
     if (guest)
@@ -284,7 +294,11 @@ static void guests_revoke(struct rpc_call *call,
     if (!services_context_has_users(call))
         return;
     const struct guest_plan_caller caller = guests_caller(call);
-    guests_propose(call, guest_plan_revoke(&caller, request->id));
+    if (request->id[0])
+        guests_propose(call, guest_plan_revoke(&caller, request->id));
+    else
+        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, "presencectl guest invitations",
+                      "id is required");
 }
 
 /* ---- End dates -------------------------------------------------------------------------- */

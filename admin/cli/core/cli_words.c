@@ -203,6 +203,7 @@ const char *const cli_words_examples[] = {
     "user rename zoe zoe.lee@example.com",
     "user remove zoe",
     "user import users.csv --dry-run",
+    "guest invite launch --sponsor zoe --until 14d",
     "contact add zoe yan --group Sales",
     "contact move zoe yan Support",
     "team join Sales zoe yan",

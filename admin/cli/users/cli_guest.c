@@ -143,10 +143,13 @@ static int guests_print_terms(const struct cli_command *command, const Admin__Gu
     CLEANUP(strbuf_done) struct strbuf rooms = {0};
     char until[CLI_OUTPUT_CELL];
 
-    if (guest && !cli_command_print(command, guest))
-        cli_output_line("%s (%s) is a guest of %s until %s, in: %s", guest->guest, guest->name,
-                        guest->sponsor, cli_output_time(until, guest->until_us),
-                        guests_rooms(guest, &rooms));
+    if (!guest || cli_command_print(command, guest))
+        return command->exit_code;
+    cli_output_line("%s (%s) is a guest of %s until %s, in: %s", guest->guest, guest->name,
+                    guest->sponsor, cli_output_time(until, guest->until_us),
+                    guests_rooms(guest, &rooms));
+    if (strcmp(guest->state, "disabled") == 0)
+        cli_output_line("the account is disabled; see presencectl user enable");
     return command->exit_code;
 }
 

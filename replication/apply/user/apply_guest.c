@@ -108,7 +108,7 @@ static bool guest_has_too_many(struct apply *a)
            APPLY_GUEST_ROW_MAX;
 }
 
-static enum refusal guest_add_invitation(struct apply *a, const Store__GuestChange *c)
+static enum refusal guest_open_link(struct apply *a, const Store__GuestChange *c)
 {
     Store__GuestInvitation invitation = *c->invitation;
     const struct span name = span_text(invitation.room->room);
@@ -370,7 +370,7 @@ void apply_guest_change(struct apply *a, const Store__GuestChange *c)
     else if (c->kind == STORE__GUEST_CHANGE__KIND__EXPIRE)
         guest_expire(a);
     else if (c->kind == STORE__GUEST_CHANGE__KIND__INVITE)
-        refusal = guest_add_invitation(a, c);
+        refusal = guest_open_link(a, c);
     else if (c->kind == STORE__GUEST_CHANGE__KIND__REVOKE)
         refusal = guest_revoke(a, c);
     else if (c->kind == STORE__GUEST_CHANGE__KIND__ACCEPT)

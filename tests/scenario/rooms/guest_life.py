@@ -23,6 +23,7 @@ from login.devices import fast_login, fast_token, is_open
 from messages.push_providers import Providers
 from messages.push_site import add_app, apns_options, enable
 from peering.peers import back_up, peer, restore_in_place
+from people import condition
 from server import DOMAIN, Cluster, Server
 from telephony.provisioning import ctl_json
 from tools import manual
@@ -32,8 +33,8 @@ from wire import Wire, can_sign_in, signed_in
 PAGE, NICK, END_LIMIT_S, DAY_S = "operate/guests.md#", "Kim (guest)", 5, 86400
 
 
-def new_node(**options) -> Server:
-    made = Server(settings=guests.SETTINGS, **options)
+def new_node(settings: dict[str, str] | None = None, **options) -> Server:
+    made = Server(settings=guests.SETTINGS | (settings or {}), **options)
     return to_close.enter_context(contextlib.closing(made)).start()
 
 
@@ -111,8 +112,6 @@ def the_manual_is_followed():
 def bad_requests_name_their_cause():
     at, visit = node(), Visit(node()).admit()
     at.ctl("room", "add", "lobby", visit.sponsor)
-    at.ctl("team", "join", "crew", visit.sponsor)
-    at.ctl("contact-group", "add", "crew", may_fail=True)
     invite = ("guest", "invite", visit.room, "--sponsor")
     for words, cause in (
         (("guest", "invite", "lobby", "--sponsor", visit.sponsor), "members-only"),
@@ -140,6 +139,27 @@ def bad_requests_name_their_cause():
 
 
 @case
+def the_settings_say_who_invites_and_whose_links_work():
+    at = new_node()
+    visit, request = Visit(at).admit(), "<invite xmlns='urn:presenced:guest:0'/>"
+    owner = signed_in(at, visit.sponsor)
+    own, admins = owner.ask(request, "set", visit.room)[0].get("link"), visit.invite()
+    at.ctl("team", "join", "Key accounts", visit.sponsor)
+    for name, value, answer, are_valid in (
+        ("inviter_teams", "Sales, Key", "forbidden", [False, True]),
+        ("inviter_teams", "Sales , key Accounts ,", "iq result", [True, True]),
+        ("inviters", "admins", "forbidden", [False, True]),
+        ("inviters", "nobody", "not-allowed", [False, False]),
+    ):
+        at.ctl("setting", "set", f"guests.{name}", value)
+        expect(condition(owner.ask(request, "set", visit.room)) == answer, name, value)
+        expect([is_valid(at, link) for link in (own, admins)] == are_valid, name, value)
+    visit.enter()
+    at.ctl("setting", "set", "guests.days_max", "2")
+    expect("next 2 days" in refusal(at, "guest", "extend", visit.name, "--until", "5d"))
+
+
+@case
 def every_end_takes_connections_tokens_and_push_registrations():
     at = node()
     providers = Providers(at.pki)
@@ -156,7 +176,7 @@ def every_end_takes_connections_tokens_and_push_registrations():
     ):
         visit = Visit(at).admit()
         token, wire = fast_token(at, visit.name, PASSWORD), visit.enter()
-        expect(enable(wire, uuid.uuid4().hex * 2) == "iq result")
+        expect((answer := enable(wire, uuid.uuid4().hex * 2, app="ios")) == "iq result", answer)
         devices = functools.partial(ctl_json, at, "push", "devices", visit.name)
         expect(devices().get("devices"))
         at.ctl(*end(visit))
@@ -174,8 +194,8 @@ def another_sponsor_brings_a_guest_back_without_the_gap():
     at.ctl("room", "affiliate", visit.room, other.sponsor, "owner")
     host = signed_in(at, other.sponsor)
     occupant.entered(host, visit.room, "Host")
-    expect("guests of" in (said := refusal(at, "user", "disable", visit.sponsor)) and "Kim" in said)
-    at.ctl("user", "disable", visit.sponsor, "--yes")
+    warning = at.ctl("user", "disable", visit.sponsor).stderr
+    expect(f"the guests of {visit.sponsor}@{DOMAIN} (1): Kim" in warning, warning)
     host.until(lambda element: 104 in occupant.codes(element))
     occupant.say(host, visit.room, "while away")
     occupant.hear(host, visit.room, "while away")
@@ -211,7 +231,7 @@ def a_hold_outlasts_the_guest_and_delays_its_removal():
     at = new_node(passes_time=True)
     held, other = Visit(at).admit("--until", "1d"), Visit(at).admit("--until", "1d")
     link = held.invite()
-    at.ctl("hold", "place", held.name, "--case", "Acme")
+    at.ctl("hold", "add", "Acme", held.name, "--reason", "A dispute")
     wire = held.enter()
     occupant.say(wire, held.room, "our offer")
     occupant.hear(wire, held.room, "our offer")
@@ -245,23 +265,29 @@ def a_link_works_once_at_any_node_and_a_new_leader_ends_the_access():
         until_s = time.monotonic() + 3
         leader.kill()
         cluster.leader()
-        wait_for("the end", lambda: not is_open(wire), max(until_s - time.monotonic(), 0) + END_LIMIT_S)
-        expect(visit.state(followers[1]) == "expired" and not visit.has_access(followers[1]))
+        limit_s = max(until_s - time.monotonic(), 0) + END_LIMIT_S
+        wait_for("the end", lambda: visit.state(followers[1]) == "expired", limit_s)
+        wait_for("the connection's end", lambda: not is_open(wire), END_LIMIT_S)
+        expect(not visit.has_access(followers[1]))
         accept(followers[1], spare, "Lee")
 
 
 @case
 def a_backup_has_guests_and_their_end_dates():
-    at = new_node()
+    at = new_node({"deletion.grace_days": "0"})
     staying, leaving = Visit(at).admit(), Visit(at).admit()
     link = staying.invite()
     backup = back_up(at)
-    at.ctl("user", "remove", leaving.name, "--erase", "--yes")
-    at.ctl("backup", "restore", *backup, "--user", leaving.address, "--yes")
+    at.ctl("user", "remove", leaving.name, "--yes")
+    at.ctl("backup", "restore", *backup, "--user", leaving.address)
     expect(leaving.state() == "restored" and not leaving.has_access())
-    at.ctl("guest", "update", leaving.name, "--sponsor", leaving.sponsor)
-    at.ctl("backup", "restore", *backup, "--room", leaving.room, "--as", "copy", "--yes")
-    expect(guests.shown(at, leaving.address)["rooms"] == [leaving.room])
+    said = at.ctl("guest", "update", leaving.name, "--sponsor", leaving.sponsor).stdout
+    expect("user enable" in said, "an account from a backup is disabled:", said)
+    at.ctl("user", "enable", leaving.name)
+    at.ctl("room", "remove", leaving.room, "--yes")
+    expect(leaving.state() == "no-room")
+    at.ctl("backup", "restore", *backup, "--room", leaving.room)
+    leaving.enter()
 
     at.ctl("guest", "extend", leaving.name, "--until", "3s")
     restore_in_place(at, back_up(at))
