@@ -104,7 +104,7 @@ def the_manual_is_followed():
     for words in ("invited a guest to launch", "accepted an invitation", "ended the access"):
         expect(words in audit, words, audit)
     kept = at.ctl("audit", "-o", "json").stdout.encode() + at.log.read_bytes()
-    kept += b"".join(path.read_bytes() for path in (at.folder / "data").rglob("*") if path.is_file())
+    kept += b"".join(one.read_bytes() for one in (at.folder / "data").rglob("*") if one.is_file())
     expect(name.encode() in kept and secret_of(link).encode() not in kept)
 
 
@@ -216,12 +216,13 @@ def another_sponsor_brings_a_guest_back_without_the_gap():
 
 
 @case
-def a_guest_stays_when_its_sponsor_moves():
+def a_guest_does_not_move_and_ends_when_its_sponsor_does():
     east, west = new_node(name="east"), new_node(name="west")
     peer(east, west)
     visit = Visit(east).admit()
     name = ctl_json(east, "peer", "list")["peers"][0]["name"]
-    expect("guest" in refusal(east, "user", "move", visit.name, name, "--yes").replace(visit.name, ""))
+    said = refusal(east, "user", "move", visit.name, name, "--yes")
+    expect("a guest stays" in said, said)
     east.ctl("user", "move", visit.sponsor, name, "--yes")
     wait_for("the guest's end", lambda: visit.state() == "no-sponsor", 30)
 
