@@ -27,13 +27,16 @@ static const char *policy_device_refusal(const struct statedb_view *view,
     return NULL;
 }
 
-/* A guest has only a password, and comes from outside. */
-static const char *policy_guest_refusal(const Store__Guest *guest,
+/* A guest has only a password, and comes from outside. Once the leader has stored the end of
+ * the access, the account is disabled, which the right password then learns. */
+static const char *policy_guest_refusal(const Store__UserRow *row,
                                         struct credential_policy_use use)
 {
     if (use.kind != CREDENTIAL_PASSWORD || use.place != CREDENTIAL_AT_CHAT)
         return "A guest logs in only to chat, with a password";
-    return read_guest_has_ended(guest, wallclock_us()) ? "The guest's access has ended" : NULL;
+    return !row->is_disabled && read_guest_has_ended(row->guest, wallclock_us())
+               ? "The guest's access has ended"
+               : NULL;
 }
 
 /* Whether the client, who has given no name yet, may be a guest. */
@@ -86,7 +89,7 @@ struct credential_policy_refusal credential_policy_check(const struct statedb_vi
     if (use.account)
         (void)read_guest(view, span_text(use.account), &guest);
     const char *text =
-        guest ? policy_guest_refusal(guest->guest, use) : policy_general_refusal(view, use);
+        guest ? policy_guest_refusal(guest, use) : policy_general_refusal(view, use);
     const bool needs_sso = !text && !guest && policy_needs_sso(view, use);
 
     if (failed_read_since(mark))

@@ -72,7 +72,7 @@ static void guest_fail(struct guest_call *call, int status, const char *error, c
     guest_reply(call, status, json_pack("{s:s,s:s}", "error", error, "text", text));
 }
 
-static void guest_refuse(struct guest_call *call, struct guest_plan_refusal refusal)
+static void guest_reply_refusal(struct guest_call *call, struct guest_plan_refusal refusal)
 {
     if (refusal.cause == GUEST_PLAN_BAD_LINK) {
         auth_penalty_failed(credentials_throttle(call->web->credentials),
@@ -97,7 +97,7 @@ static void guest_look(struct wheel_timer *timer, void *arg)
     (void)timer;
 
     if (offer.refusal.cause != GUEST_PLAN_OK)
-        guest_refuse(call, offer.refusal);
+        guest_reply_refusal(call, offer.refusal);
     else
         guest_reply(call, 200,
                     json_pack("{s:s,s:s,s:s}", "room", offer.room, "roomName", offer.room_name,
@@ -117,7 +117,7 @@ static void guest_committed(int rc, const Store__Result *result, void *arg)
                                              "the account may not be stored; try to log in"}
                : guest_plan_outcome(result, &call->request->message.arena);
     if (refusal.cause != GUEST_PLAN_OK)
-        guest_refuse(call, refusal);
+        guest_reply_refusal(call, refusal);
     else
         guest_reply(call, 200,
                     json_pack("{s:s,s:s,s:s}", "address", call->plan.guest, "room",
@@ -144,7 +144,7 @@ static bool guest_make_plan(struct guest_call *call)
                                    call->set.count);
     if (call->plan.command)
         return true;
-    guest_refuse(call, call->plan.refusal);
+    guest_reply_refusal(call, call->plan.refusal);
     return false;
 }
 

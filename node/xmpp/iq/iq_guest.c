@@ -90,8 +90,8 @@ static void guest_set_time(struct arena *arena, struct xml_node *n, const char *
 
 /* ---- Reading ---------------------------------------------------------------------------- */
 
-static void guest_add_guest(struct arena *arena, struct xml_node *list,
-                            const struct guest_list_guest *one)
+static void guest_render_guest(struct arena *arena, struct xml_node *list,
+                               const struct guest_list_guest *one)
 {
     const Store__Guest *guest = one->row->guest;
     struct xml_node *n = xml_node_add_new(arena, list, "guest", XMPP_NS_GUEST);
@@ -103,8 +103,8 @@ static void guest_add_guest(struct arena *arena, struct xml_node *list,
     guest_set_time(arena, n, "lapsed", guest->ended_us);
 }
 
-static void guest_add_invitation(struct arena *arena, struct xml_node *list,
-                                 const struct guest_list_invitation *one)
+static void guest_render_invitation(struct arena *arena, struct xml_node *list,
+                                    const struct guest_list_invitation *one)
 {
     struct xml_node *n = xml_node_add_new(arena, list, "invitation", XMPP_NS_GUEST);
 
@@ -142,9 +142,9 @@ static void guest_answer_list(const struct xmpp_iq *iq, const struct guest_plan_
     for (int i = 0; i < guest_count; i++)
         if (guests[i].row->guest->end != STORE__GUEST__END__FINAL &&
             guests[i].row->guest->end != STORE__GUEST__END__ROOMLESS)
-            guest_add_guest(iq->arena, list, &guests[i]);
+            guest_render_guest(iq->arena, list, &guests[i]);
     for (int i = 0; i < invitation_count; i++)
-        guest_add_invitation(iq->arena, list, &invitations[i]);
+        guest_render_invitation(iq->arena, list, &invitations[i]);
     xmpp_iq_result(iq, list);
 }
 

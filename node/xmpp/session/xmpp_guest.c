@@ -14,7 +14,8 @@
 #include "replication/read/read_guest.h"
 #include "replication/read/read_room.h"
 
-#define GUEST_NS_HATS "urn:xmpp:hats:0" /* XEP-0317 */
+#define GUEST_NS_HATS "urn:xmpp:hats:0"              /* XEP-0317 */
+#define GUEST_ENDED   "the guest's access has ended" /* the web client looks for it */
 
 /* RFC 6121, 8.5.1: presence for an account that does not exist is dropped. */
 static bool guest_refuse(const struct xmpp_iq *in, enum stanza_error_condition condition)
@@ -117,9 +118,18 @@ static bool guest_has_access(const struct xmpp_iq *in)
     if (rc < 0)
         xmpp_session_fail(in->xmpp, STREAM_ERROR_INTERNAL_SERVER_ERROR, NULL);
     else
-        xmpp_session_fail(in->xmpp, STREAM_ERROR_NOT_AUTHORIZED,
-                          "the guest's access has ended");
+        xmpp_session_fail(in->xmpp, STREAM_ERROR_NOT_AUTHORIZED, GUEST_ENDED);
     return false;
+}
+
+const char *xmpp_guest_cause(const struct xmpp_session *f)
+{
+    READ_OWNED Store__UserRow *row = NULL;
+
+    return f->is_guest && read_guest(im_view(f->im), span_text(f->user), &row) == 1 &&
+                   read_guest_has_ended(row->guest, wallclock_us())
+               ? GUEST_ENDED
+               : NULL;
 }
 
 bool xmpp_guest_admit(struct xmpp_iq *in)

@@ -12,3 +12,6 @@
 /* Returns false if it has handled the stanza. Otherwise it may have changed the stanza and
  * in->to: in a room, a guest has the nickname and the presence that the server gives it. */
 bool xmpp_guest_admit(struct xmpp_iq *in);
+
+/* The text of the stream error if the user is a guest whose access has ended; else NULL. */
+const char *xmpp_guest_cause(const struct xmpp_session *f);

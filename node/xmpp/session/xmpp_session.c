@@ -26,6 +26,7 @@
 #include "node/xmpp/pep/xmpp_caps.h"
 #include "node/xmpp/session/xmpp_cpu_limit.h"
 #include "node/xmpp/session/xmpp_device.h"
+#include "node/xmpp/session/xmpp_guest.h"
 #include "node/xmpp/session/xmpp_input.h"
 #include "node/xmpp/session/xmpp_logout.h"
 #include "node/xmpp/session/xmpp_order.h"
@@ -171,7 +172,7 @@ static void xmpp_session_ended(void *arg, enum session_end why)
     if (f->is_shut)
         return;
     if (why != SESSION_END_ELSEWHERE)
-        stream_error_format(&out, xmpp_session_condition(why), NULL, SPAN_NONE);
+        stream_error_format(&out, xmpp_session_condition(why), xmpp_guest_cause(f), SPAN_NONE);
     xmpp_session_shut(f, strbuf_span(&out));
 }
 

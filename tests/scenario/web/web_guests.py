@@ -25,14 +25,16 @@ from web.guest_link import accept_on, invite_on
 
 DETAILS, NOTICE = chat.button("Details"), "#guest-notice"
 ENDED = "Your guest access has ended"
-# Keeps the errors that the server sends, and what the password manager is given.
+# Keeps the errors that the server sends, but not those of the account's empty nodes, and what the
+# password manager is given.
 RECORD = """{
   window.refusals = [];
   window.WebSocket = class extends WebSocket {
     constructor(...all) {
       super(...all);
       this.addEventListener("message", ({ data }) =>
-        /^<[^>]* type=.error/.test(data) && !data.includes("pubsub") && refusals.push(data));
+        /^<[^>]* type=.error/.test(data) &&
+        !/from=.guest-.*item-not-found/.test(data) && refusals.push(data));
     }
   };
   if (navigator.credentials)
@@ -104,10 +106,11 @@ def talk(owner: Page, guest: Page, address: str) -> None:
     owner.write("welcome")
     owner.keys("Enter")
     guest.see("article.is-mention", "welcome")
-    chat.act_on(guest, "@Kim (guest) welcome", "Reply")
+    chat.say(owner, "any news?")
+    chat.act_on(guest, "any news?", "Reply")
     chat.say(guest, "thanks")
     owner.see("article:has(.quote)", "thanks")
-    chat.act_on(guest, "@Kim (guest) welcome", "👍")
+    chat.act_on(guest, "any news?", "👍")
     owner.see(".reactions", "👍")
     file = node().folder / "offer.txt"
     file.write_text("our offer")
@@ -121,6 +124,8 @@ def talk(owner: Page, guest: Page, address: str) -> None:
     owner.see(f"{row} .tag", "Guest")
     items = offered(owner, row)
     expect(items == {"Forbid to write", "Kick out", "Remove from the room", "Ban"}, items)
+    chat.picture(owner, "guests-details")
+    owner.click(DETAILS)
 
 
 def expect_only_rooms(guest: Page) -> None:
@@ -212,7 +217,7 @@ def a_sponsor_extends_and_ends() -> None:
 
 
 @case
-def the_end_is_clear_after_a_reload() -> None:
+def the_end_is_clear_to_a_page_with_only_a_token() -> None:
     with page_of(new_user(node())) as owner:
         chat.create_room(owner, "Wren", is_private=True)
         with opened(invite_on(owner)) as guest:

@@ -3,7 +3,7 @@
 // has neither SASL2 nor FAST, and knows only one server.
 import { resourceOf } from "../model/jid";
 import { type Account, Refused, save, take } from "./account";
-import { authenticate, withFastToken } from "./sasl";
+import { AccessEnded, authenticate, withFastToken } from "./sasl";
 import { firstOf, xmppServers } from "./site";
 import { Socket } from "./socket";
 import { child, NS, parseXml, stx } from "./xml";
@@ -168,6 +168,10 @@ export class Stream {
   private receive(text: string, listener: Listener): void {
     const session = this.session!;
     const name = /^<([\w:]+)/.exec(text)?.[1] ?? "";
+    if (name.endsWith("error") && /guest.{1,6}s access has ended/.test(text)) {
+      this.isEnded = true;
+      return listener.refused(new AccessEnded());
+    }
     if (name === "r") this.socket.send(`<a ${SM} h="${session.received}"/>`);
     if (name === "a") {
       this.isAckRequested = false;

@@ -88,14 +88,10 @@ export async function openLink(secret: string): Promise<void> {
       "You are signed in with an account of the organization, so the link was not used. Pass it on to the guest. To enter the room yourself, ask its owner to add you.",
     );
     return show(() => (
-      <FormDialog
-        title={t("This link is for a guest")}
-        verb={t("Done")}
-        isLocal
-        submit={() => {}}
-      >
-        <p>{text}</p>
-      </FormDialog>
+      <Dialog title={t("This link is for a guest")}>
+        <p class="dialog-body">{text}</p>
+        <div class="dialog-foot" />
+      </Dialog>
     ));
   }
   const offer = await look(secret);

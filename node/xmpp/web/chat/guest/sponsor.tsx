@@ -151,7 +151,7 @@ function GuestRow({ room, listing, reload, one }: RowProps & { one: Listing["gue
     <Row
       title={name}
       facts={[
-        sponsorOf(sponsor),
+        room ? sponsorOf(sponsor) : jid,
         lapsed ? t("Access ended on {0}", dayOf(lapsed)) : t("Access until {0}", dayOf(until)),
       ]}
       actions={[

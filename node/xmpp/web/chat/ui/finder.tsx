@@ -166,7 +166,7 @@ export function Finder({ children }: { children: ComponentChildren }) {
           onKeyDown={(event) => {
             if (onKeyDown(event) || isComposing(event)) return;
             if (event.key === "Escape") setTyped("");
-            if (event.key === "Enter" && text && !people.isLoading && !isLoading)
+            if (event.key === "Enter" && text && (guest ?? !(people.isLoading || isLoading)))
               setForMessages(true);
           }}
         />
@@ -230,7 +230,10 @@ export function Finder({ children }: { children: ComponentChildren }) {
               (people.isLoading || isLoading ? (
                 <Loading />
               ) : (
-                <Empty icon={SearchX} title={t("No person or room was found.")}>
+                <Empty
+                  icon={SearchX}
+                  title={guest ? t("Search messages") : t("No person or room was found.")}
+                >
                   <p>{t("Press Enter to search all messages.")}</p>
                   {!guest && (
                     <p>{t("Try the beginning of a name, a number, or a whole address.")}</p>
