@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Two clusters change teams, rooms, walls and crossings at random, while people use them.
+"""Two clusters change teams, rooms, walls, crossings and guests at random, while people use them.
 
 The changes come from administrators, users, SCIM and undos.
 Nothing crosses a wall, no hold or retention gets weaker, and nobody else loses anything.
@@ -23,6 +23,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "support"))
 import cases
 import occupant
 from cases import case, expect, wait_for
+from compliance.guest_walk import Guests
 from compliance.kept_walk import Kept
 from compliance.wall_people import log_in
 from peering.peers import RelayedServer, peer, subscribe, wait_drained
@@ -126,6 +127,7 @@ class Walk:
             self.people[0], NAMES[0], persistentroom="1", moderatedroom="1"
         )
         nodes[0].ctl("crossing", "exempt", self.news, "--reason", "walk", "--yes")
+        self.guests = Guests(self.people, self.is_walled, random.Random(seed))
         self.posts = []  # (room, text, the sides of its author)
         self.phones = {
             p: stack.enter_context(sip.Agent(p.server, p.name)) for p in self.people
@@ -463,6 +465,7 @@ class Walk:
 
     def run_round(self):
         self.change_controls()
+        self.guests.change()
         self.race()
         self.kept.check()
         for one, other in self.pairs:
@@ -485,6 +488,7 @@ class Walk:
                 self.is_delivered(one, other, number, text)
                 != self.is_walled(one, other)
             )
+        self.guests.check([text for _, text in texts] + [text for _, text, _ in self.posts])
         for person in self.people:
             got = "".join(map(show, person.got))
             secrets = [
@@ -526,7 +530,7 @@ def two_clusters():
             walk.run_round()
             walled_count += sum(walk.is_walled(*pair) for pair in walk.pairs)
         print(f"# {walled_count} of {rounds * len(walk.pairs)} pairs were separated")
-        print(f"# {dict(walk.drawn)}")
+        print(f"# {dict(walk.drawn | walk.guests.drawn)}")
         expect(walled_count > rounds)
 
 
