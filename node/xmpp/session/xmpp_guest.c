@@ -18,7 +18,7 @@
 #define GUEST_ENDED   "the guest's access has ended" /* the web client looks for it */
 
 /* RFC 6121, 8.5.1: presence for an account that does not exist is dropped. */
-static bool guest_refuse(const struct xmpp_iq *in, enum stanza_error_condition condition)
+static bool guest_refuse_stanza(const struct xmpp_iq *in, enum stanza_error_condition condition)
 {
     if (in->stanza->kind != STANZA_PRESENCE && stanza_may_answer(in->stanza))
         xmpp_iq_fail(in, condition);
@@ -34,9 +34,9 @@ static bool guest_refuse_room(const struct xmpp_iq *in)
     const struct stanza *stanza = in->stanza;
 
     if (stanza->kind == STANZA_IQ && !address_is_bare(&in->to)) /* XEP-0410, 3.2 */
-        return guest_refuse(in, STANZA_ERROR_NOT_ACCEPTABLE);
+        return guest_refuse_stanza(in, STANZA_ERROR_NOT_ACCEPTABLE);
     if (stanza->type != STANZA_AVAILABLE)
-        return guest_refuse(in, STANZA_ERROR_ITEM_NOT_FOUND);
+        return guest_refuse_stanza(in, STANZA_ERROR_ITEM_NOT_FOUND);
     struct xml_node *n = stanza_new(in->arena, STANZA_PRESENCE, STANZA_ERROR, stanza->to,
                                     session_info_address(in->xmpp->session), stanza->id);
     xml_node_add_new(in->arena, n, "x", XMPP_NS_MUC);
@@ -69,11 +69,11 @@ static bool guest_admit_message(const struct xmpp_iq *in)
     struct muc_message m;
 
     if (!address_is_bare(&in->to))
-        return guest_refuse(in, STANZA_ERROR_FORBIDDEN);
+        return guest_refuse_stanza(in, STANZA_ERROR_FORBIDDEN);
     if (muc_message_parse(in->stanza, in->arena, &m, &condition) < 0)
-        return guest_refuse(in, condition);
+        return guest_refuse_stanza(in, condition);
     if (m.kind != MUC_MESSAGE_TALK && m.kind != MUC_MESSAGE_ASK_VOICE)
-        return guest_refuse(in, STANZA_ERROR_FORBIDDEN);
+        return guest_refuse_stanza(in, STANZA_ERROR_FORBIDDEN);
     (void)xml_node_remove_all(in->stanza->node, "nick", XMPP_NS_NICK);
     return true;
 }
@@ -101,7 +101,7 @@ static bool guest_admit_to_room(struct xmpp_iq *in)
     return address_is_bare(&in->to) ||
            (span_equal(in->to.resource, nick) && in->stanza->type == STANZA_GET &&
             xml_node_is(stanza_payload(in->stanza), "ping", XMPP_NS_PING)) ||
-           guest_refuse(in, STANZA_ERROR_SERVICE_UNAVAILABLE);
+           guest_refuse_stanza(in, STANZA_ERROR_SERVICE_UNAVAILABLE);
 }
 
 /* ---- All stanzas ------------------------------------------------------------------------ */
@@ -150,5 +150,5 @@ bool xmpp_guest_admit(struct xmpp_iq *in)
                              iq_upload_is_for(in->xmpp->uploads, to));
     return (in->stanza->kind == STANZA_IQ &&
             (is_service || span_equal(address_bare(&in->to), in->requester))) ||
-           guest_refuse(in, STANZA_ERROR_SERVICE_UNAVAILABLE);
+           guest_refuse_stanza(in, STANZA_ERROR_SERVICE_UNAVAILABLE);
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Requests about guests (docs/reference/protocol/guests.md), and the form of the ad-hoc command
- * that invites one. Pure. */
+/* Requests about guests (docs/reference/protocol/guest-requests.md), and the form of the ad-hoc
+ * command that invites one. Pure. */
 #pragma once
 
 #include "proto/xml/xml_node.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The requests about guests (docs/reference/protocol/guests.md).
+// The requests about guests (docs/reference/protocol/guest-requests.md).
 import type { Stanza } from "../connection/xml";
 import {
   attribute,
