@@ -325,11 +325,6 @@ struct commit_interest *replica_interest(struct replica *r)
     return &r->listeners.interest;
 }
 
-struct config_watch_hub *replica_config_hub(struct replica *r)
-{
-    return &r->config_hub;
-}
-
 void replica_unlisten(struct replica *r, struct wakeup *w)
 {
     request(r, REPLICA_UNLISTEN, w);

@@ -41,6 +41,11 @@ void replica_status_measure(struct replica *r)
     status_set_and_notify(r, &r->damage, 2U * damage.is_state_damaged + damage.is_log_damaged);
 }
 
+struct config_watch_hub *replica_config_hub(struct replica *r)
+{
+    return &r->config_hub;
+}
+
 void replica_status_impair(struct replica *r, enum impairment reason, bool is_present)
 {
     atomic_cell_set(&r->impairments[reason], is_present);

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A config_watch on a real replica: what fires a waiting timer, and what does not. */
+#include "tests/support/unit.h"
+
 #include <poll.h>
 
 #include "base/event/loop.h"
@@ -11,7 +13,6 @@
 #include "replication/replica.h"
 #include "replication/state/statedb_memo.h"
 #include "tests/support/tempdir.h"
-#include "tests/support/unit.h"
 
 static struct tempdir dir;
 static struct replica *replica;

@@ -5,6 +5,7 @@
 
 #include "base/sys/prng.h"
 #include "base/util/hashmap.h"
+#include "base/util/macros.h"
 
 enum { KEYS = 500 };
 
@@ -115,7 +116,7 @@ static void a_copy_has_no_long_run(void **state)
         (void)hashmap_set(&copy, key, &copy);
     for (size_t at = 0, former = 0; hashmap_next(&copy, &at, NULL, NULL); former = at) {
         run = at == former + 1 ? run + 1 : 1;
-        longest = longest > run ? longest : run;
+        longest = MAX(longest, run);
     }
     assert_in_range(longest, 1, 1500); /* about 150 by chance; over 5,000 with a shared order */
     hashmap_done(&source);
