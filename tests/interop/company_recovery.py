@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""An administrator of a pair runs the commands of failover.md, pair.md and backup.md."""
+"""An administrator of a pair follows high-availability.md, pair.md and backup.md."""
 
 import contextlib
 import functools
@@ -18,7 +18,8 @@ from release.released import PREVIOUS, released_build
 from telephony.provisioning import ctl_json
 from tools.manual import adapted, blocks, commands
 
-FAILOVER, PAIR, BACKUP = "deploy/failover.md#", "operate/pair.md#", "operate/backup.md#"
+FAILOVER, PAIR, BACKUP = ("operate/high-availability.md#", "operate/pair.md#",
+                          "operate/backup.md#")
 TARGET = "/var/backups/presenced"
 PASSPHRASE = {"/root/passphrase": "ldap.secret"}  # the machines share /root with the test
 REMOVED = 3  # exit status of presenced
