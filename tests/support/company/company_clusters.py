@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The example company after docs/deploy/two-clusters.md: hq and eu share one domain, t4 serves
+"""The example company after docs/deploy/peering.md: hq and eu share one domain, t4 serves
 the people of eu, everybody has a phone, and karl of t2 has moved to eu."""
 
 import socket
@@ -12,7 +12,7 @@ from login.client_login import Login, RemoteLogin
 from tools.manual import adapted, blocks, commands, haproxy_blocks
 from web import web_client
 
-PAGE = "deploy/two-clusters.md#"
+PAGE = "deploy/peering.md#"
 STEPS = PAGE + "Telephony clusters"
 EDGE, EU_EDGE = f"edge.{DOMAIN}", f"edge-eu.{DOMAIN}"
 
