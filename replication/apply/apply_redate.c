@@ -4,7 +4,10 @@
 #include "base/util/cleanup.h"
 #include "replication/apply/apply.h"
 #include "replication/apply/chat/apply_session.h"
+#include "replication/apply/user/apply_guest_row.h"
 #include "replication/raft/level.h"
+#include "replication/read/read_invitation.h"
+#include "replication/read/read_object.h"
 
 enum { REDATE_PROBE_ROWS = 16 };
 
@@ -26,12 +29,16 @@ static bool redate_is_wrong(const struct apply *a, const Store__WrongPeriod *p, 
     return us > p->above_us && (!p->is_doubtful || us > a->stamp_us);
 }
 
+static uint64_t redate_shifted(const Store__WrongPeriod *p, uint64_t us)
+{
+    return p->is_behind ? us + p->shift_us : us - MIN(us, p->shift_us);
+}
+
 /* The right timestamp of the next row. */
 static uint64_t redate_next(const struct apply *a, Store__WrongPeriod *p, uint64_t us)
 {
-    const uint64_t shifted_us = p->is_behind ? us + p->shift_us : us - MIN(us, p->shift_us);
     if (redate_is_wrong(a, p, us))
-        us = MIN(MAX(shifted_us, p->floor_us), p->end_us);
+        us = MIN(MAX(redate_shifted(p, us), p->floor_us), p->end_us);
     p->floor_us = MAX(p->floor_us, us);
     return us;
 }
@@ -141,6 +148,116 @@ static uint64_t redate_floor_at(struct apply *a, uint64_t index)
     return m ? m->stamp_us : 0;
 }
 
+/* ---- Guests ----------------------------------------------------------------------------- */
+
+/* The right timestamp of something that happened after the messages before a log index. */
+static uint64_t redate_after(struct apply *a, const Store__WrongPeriod *p, uint64_t us,
+                             uint64_t index)
+{
+    const uint64_t floor_us = redate_floor_at(a, MIN(index, p->last_index + 1));
+
+    return MAX(MIN(redate_shifted(p, us), p->end_us), floor_us);
+}
+
+/* A room has only the index of its last admission, so that is the bound for all its guests. In
+ * doubt a guest reads less. Returns whether the admission had a wrong date. */
+static bool redate_admission(struct apply *a, const Store__WrongPeriod *p, struct span name,
+                             struct span guest)
+{
+    Store__RoomMemberRow *member = apply_room_row_member(a, name, guest);
+    struct apply_room_row room;
+
+    if (!member || !member->guest_since_us || !apply_room_row_find(a, name, &room))
+        return false;
+    const uint64_t us = member->guest_since_us - 1, index = room.row->guest_index;
+    if (!redate_is_wrong(a, p, us) ||
+        (p->is_behind ? index <= p->after_index ||
+                            redate_shifted(p, us) < redate_floor_at(a, p->after_index + 1)
+                      : index > p->last_index && us <= a->stamp_us))
+        return false;
+    const bool is_of_period = member->stamp_us == us;
+    const uint64_t least_us = is_of_period ? 0 : MIN(member->stamp_us, a->stamp_us);
+    member->guest_since_us = MAX(redate_after(a, p, us, index), least_us) + 1;
+    member->stamp_us = MIN(member->stamp_us, member->guest_since_us - 1);
+    keyspace_room_text(&a->key, a->group, KEYSPACE_ROOM_MEMBER, name, guest);
+    apply_put(a, KEYSPACE_ROOMS, &member->base);
+    return is_of_period;
+}
+
+/* A guest who was admitted in the period got its end date from the wrong clock too. */
+static void redate_guest(struct apply *a, const Store__WrongPeriod *p, struct span address)
+{
+    Store__UserRow *row = apply_guest_row(a, address);
+    bool is_wrong = false;
+
+    if (!row)
+        return;
+    Store__Guest *guest = row->guest;
+    for (size_t i = 0; i < guest->n_rooms; i++)
+        is_wrong |= redate_admission(a, p, span_text(guest->rooms[i]), address);
+    if (p->is_behind || !(is_wrong || guest->ended_us > a->stamp_us))
+        return;
+    if (guest->ended_us)
+        guest->ended_us = MAX(redate_shifted(p, guest->ended_us), 1U);
+    else if (guest->until_us > p->end_us + p->shift_us) /* else it has been corrected */
+        guest->until_us = redate_shifted(p, guest->until_us);
+    apply_guest_row_set_due(a, address, guest,
+                            guest->ended_us ? MAX(redate_shifted(p, guest->due_us), 1U)
+                                            : guest->until_us);
+    apply_user_put(a, address, row);
+}
+
+static void redate_invitation(struct apply *a, const Store__WrongPeriod *p, struct span key)
+{
+    Store__GuestInvitation *row = NULL;
+
+    if (apply_checked(a, read_invitation(a->view, key, a->arena, &row)) != 1 ||
+        row->created_us <= a->stamp_us)
+        return;
+    row->created_us = redate_shifted(p, row->created_us);
+    row->expires_us = redate_shifted(p, row->expires_us);
+    row->until_us = redate_shifted(p, row->until_us);
+    apply_guest_row_put_invitation(a, key, row);
+}
+
+/* In one step, because their numbers have limits. */
+static void redate_guests(struct apply *a, const Store__WrongPeriod *p)
+{
+    keyspace_cluster(&a->key, a->group, KEYSPACE_CLUSTER_GUEST_DUE);
+    size_t offset = a->key.size + sizeof(uint64_t);
+    const struct apply_list guests = apply_list_prefix(a, KEYSPACE_CLUSTER, SIZE_MAX);
+    for (size_t i = 0; i < guests.count; i++)
+        redate_guest(a, p, span_from(guests.rows[i].key, offset));
+
+    read_object_key_begin(&a->key, a->group, KEYSPACE_OBJECT_ROW);
+    strbuf_add_u32be(&a->key, READ_OBJECT_INVITATION);
+    offset = a->key.size;
+    const struct apply_list links = apply_list_prefix(a, KEYSPACE_MENTIONS, SIZE_MAX);
+    for (size_t i = 0; i < links.count && !p->is_behind; i++)
+        redate_invitation(
+            a, p, span_first(span_from(links.rows[i].key, offset), READ_INVITATION_KEY_SIZE));
+}
+
+/* ---- Uploads ---------------------------------------------------------------------------- */
+
+/* Guests get the files that were posted after their admission. Returns whether it has changed a
+ * post's date. */
+static bool redate_posts(struct apply *a, const Store__WrongPeriod *p, Store__UploadRow *row)
+{
+    bool has_changed = false;
+
+    if (row->index > p->last_index || (p->is_behind && row->index <= p->after_index))
+        return false;
+    for (size_t i = 0; i < row->n_guest_posts; i++) {
+        Store__UploadPost *post = row->guest_posts[i];
+        if (!redate_is_wrong(a, p, post->stamp_us) || post->stamp_us > p->end_us + p->shift_us)
+            continue;
+        post->stamp_us = redate_after(a, p, post->stamp_us, row->index);
+        has_changed = true;
+    }
+    return has_changed;
+}
+
 /* Returns whether it has changed the row's date. */
 static bool redate_upload(struct apply *a, Store__WrongPeriod *p, Store__UploadRow *row)
 {
@@ -176,7 +293,8 @@ static bool redate_uploads(struct apply *a, Store__WrongPeriod *p, size_t max)
         const struct span id = span_from(keyspace_text_at(found.rows[i].key, 1), 1);
         Store__UploadRow *row = APPLY_UNPACK(a, found.rows[i].value, store__upload_row);
         p->done_upload = apply_text(a, id);
-        if (!row || !redate_upload(a, p, row))
+        const bool has_wrong_posts = row && redate_posts(a, p, row);
+        if (!row || !(redate_upload(a, p, row) || has_wrong_posts))
             continue;
         keyspace_mention(&a->key, a->group, SPAN(""), KEYSPACE_MENTION_UPLOAD, id);
         apply_put(a, KEYSPACE_MENTIONS, &row->base);
@@ -213,6 +331,7 @@ bool apply_redate_step(struct apply *a, Store__WrongPeriod *p, size_t max)
     case STORE__WRONG_PERIOD__STAGE__MESSAGES:
         if (!redate_rows(a, p, KEYSPACE_MESSAGES, max))
             return false;
+        redate_guests(a, p);
         p->stage = STORE__WRONG_PERIOD__STAGE__RECORD;
         break;
     case STORE__WRONG_PERIOD__STAGE__RECORD:
