@@ -90,6 +90,7 @@ static const struct summary_row summary_rows[] = {
     {"GuestService/Revoke", NULL, "revoke", "revoked", " the guest's invitation[ {id}]"},
     {"Guest/Accept", NULL, "accept", "accepted",
      " an invitation[ to {room}][ as {name}][, with the sponsor {sponsor}][ until {until}]"},
+    {"Guest/lapsed", NULL, "end", "ended", " the access of the guest[ {guest}][: {cause}]"},
     {"CrossingService/List", NULL, "list", "listed", " the crossings[ of {room}]"},
     {"CrossingService/Export", NULL, "export", "exported", " the insiders[ of {room}]"},
     {"CrossingService/Admit", NULL, "admit", "admitted",

@@ -10,6 +10,7 @@
 #include "cluster/services/directory/directory_home.h"
 #include "proto/auth/address.h"
 #include "replication/read/read.h"
+#include "replication/read/read_guest.h"
 #include "replication/read/read_peer.h"
 #include "replication/read/read_privacy.h"
 #include "replication/read/read_room.h"
@@ -87,6 +88,11 @@ static void contact_test_room(struct contact_test *t, const Store__RoomRow *row)
     const struct read_wall_sides sides = read_wall_room_sides(&room, &own);
     const struct read_wall_access access = read_wall_room_judge(&room, &sides, from, &own);
 
+    if (read_guest_is(t->view, from) && !read_guest_since(t->view, to, from)) {
+        contact_refuse(t, "%s is a guest, and no link has admitted it to the room",
+                       t->answer.from);
+        return;
+    }
     if (!access.excluded_us && access.is_confined)
         t->answer.notice =
             UNCONST(row->exemption ? "only to read, because the room is exempt from walls"
@@ -99,6 +105,19 @@ static void contact_test_room(struct contact_test *t, const Store__RoomRow *row)
         contact_refuse(t, "%s is banned from the room", t->answer.from);
     else if (row->config->is_members_only && !affiliation)
         contact_refuse(t, "the room is only for its members, and %s is none", t->answer.from);
+}
+
+/* Returns whether one of the two is a guest. */
+static bool contact_test_guests(struct contact_test *t)
+{
+    const char *const parties[] = {t->answer.from, t->answer.to};
+
+    for (size_t i = 0; i < COUNT_OF(parties); i++)
+        if (read_guest_is(t->view, span_text(parties[i]))) {
+            contact_refuse(t, "%s is a guest, and talks only in its own rooms", parties[i]);
+            return true;
+        }
+    return false;
 }
 
 static void contact_test_party(struct contact_test *t, const char *party, const char *other,
@@ -170,7 +189,8 @@ void wall_test_answer(struct rpc_call *call, const Admin__TestContactRequest *re
         contact_test_room(&t, room);
     else if (routing_is_service(t.domain, routing_domain(to)) && !read_peer_home(t.view, to))
         contact_refuse(&t, "there is no room %s", answer->to);
-    else if (read_wall_separates(t.view, span_text(answer->from), to))
+    else if (!contact_test_guests(&t) &&
+             read_wall_separates(t.view, span_text(answer->from), to))
         contact_name_walls(&t, &sides, answer->to,
                            read_wall_has_side(&former) ? "is or was in" : "is in");
     contact_test_party(&t, answer->from, answer->to, READ_PRIVACY_OTHER);

@@ -6,6 +6,7 @@
 #include "admin/users/admin_room.h"
 #include "base/event/loop.h"
 #include "base/sys/monoclock.h"
+#include "base/util/cleanup.h"
 #include "base/util/mem.h"
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/core/services_context.h"
@@ -26,24 +27,6 @@ enum { GUESTS_PAGE_MAX = 1000, GUESTS_POLL_MS = 1000 };
 
 /* ---- Reading ---------------------------------------------------------------------------- */
 
-static const char *guests_state(const Store__UserRow *row)
-{
-    switch (row->guest->end) {
-    case STORE__GUEST__END__NONE:
-        return row->is_disabled ? "disabled" : "active";
-    case STORE__GUEST__END__DATE:
-        return "expired";
-    case STORE__GUEST__END__SPONSOR:
-        return "no-sponsor";
-    case STORE__GUEST__END__ROOMLESS:
-        return "no-room";
-    case STORE__GUEST__END__RESTORED:
-        return "restored";
-    default:
-        return "ended";
-    }
-}
-
 static Admin__Guest *guests_describe(struct rpc_call *call,
                                      const struct guest_list_guest *found)
 {
@@ -57,7 +40,7 @@ static Admin__Guest *guests_describe(struct rpc_call *call,
     guest->rooms = arena_zeroed(&call->arena, (guest->n_rooms + 1) * sizeof(char *));
     for (size_t i = 0; i < guest->n_rooms; i++)
         guest->rooms[i] = row->ended_us ? row->former_rooms[i]->room : row->rooms[i];
-    guest->state = UNCONST(guests_state(found->row));
+    guest->state = UNCONST(guest_list_state(found->row));
     guest->created_us =
         found->row->first_created_us ? found->row->first_created_us : found->row->created_us;
     guest->until_us = row->until_us;
@@ -306,6 +289,7 @@ static void guests_revoke(struct rpc_call *call,
 struct guests_sweep {
     struct services_context *services;
     struct wheel_timer timer;
+    bool is_recording; /* the last step had an audit record */
     bool is_closed;
 };
 
@@ -324,24 +308,33 @@ static void guests_poll_after(struct guests_sweep *sweep, uint64_t ms)
         loop_timer_after(sweep->services->loop, &sweep->timer, ms);
 }
 
-/* Many guests can have one end date, so a full step is followed by the next at once. */
+/* Many guests can end together, so a step is followed by the next at once. */
 static void guests_swept(int rc, const Store__Result *result, void *arg)
 {
-    guests_poll_after(arg, rc == 0 && result->has_more ? 0 : GUESTS_POLL_MS);
+    struct guests_sweep *sweep = arg;
+    const bool goes_on = rc == 0 && result->outcome == STORE__RESULT__OUTCOME__DONE &&
+                         (result->has_more || sweep->is_recording);
+
+    guests_poll_after(sweep, goes_on ? 0 : GUESTS_POLL_MS);
 }
 
 static void guests_poll(struct wheel_timer *timer, void *arg)
 {
-    Store__GuestChange change = STORE__GUEST_CHANGE__INIT;
+    CLEANUP(arena_done) struct arena arena = {0};
     struct guests_sweep *sweep = arg;
     (void)timer;
 
-    if (guests_has_due(sweep))
-        services_propose_silent(sweep->services,
-                                STORE_COMMAND(GUEST_CHANGE, guest_change, &change),
-                                guests_swept, sweep);
-    else
+    if (!guests_has_due(sweep)) {
         guests_poll_after(sweep, GUESTS_POLL_MS);
+        return;
+    }
+    const struct guest_plan plan = guest_plan_sweep(
+        &(struct guest_plan_caller){.view = replica_view(sweep->services->replica),
+                                    .arena = &arena,
+                                    .now_us = monoclock_wall_us(),
+                                    .node = sweep->services->node->name});
+    sweep->is_recording = plan.cause != NULL;
+    services_propose_silent(sweep->services, plan.command, guests_swept, sweep);
 }
 
 static void *guests_open(struct services_context *services)

@@ -3,7 +3,6 @@
 
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
-#include "cluster/services/directory/directory_profile.h"
 #include "cluster/services/push/push_device.h"
 #include "cluster/services/push/push_room.h"
 #include "node/im/core/im_commit.h"
@@ -22,6 +21,7 @@
 #include "replication/read/read.h"
 #include "replication/read/read_archive_id.h"
 #include "replication/read/read_conversation.h"
+#include "replication/read/read_guest.h"
 #include "replication/read/read_item.h"
 #include "replication/read/read_privacy.h"
 #include "replication/read/read_room.h"
@@ -91,8 +91,7 @@ static enum push_content_kind select_room_kind(struct select_job *job, struct sp
 
     if (span_is(which, "none"))
         return PUSH_CONTENT_NONE;
-    const struct span name = directory_profile_roster_name(
-        job->view, directory_profile_visibility(job->view), user, true, &job->arena);
+    const struct span name = room_mention_name(job->view, user, &job->arena);
     const Store__MessageRow *m = job->event->message;
     struct room_mention who = {.view = job->view,
                                .room = address_bare_of(span_text(m->room ? m->to : m->from)),
@@ -289,7 +288,8 @@ static bool select_in_room(struct select_job *job, const Admin__PushRoom *joined
                                  span_of(l->id, SESSION_ID_SIZE), &occupant);
     const enum push_room_access access =
         push_room_access(joined, device, job->room, occupant != NULL,
-                         occupant ? occupant->affiliation : select_affiliation(job, user));
+                         occupant ? occupant->affiliation : select_affiliation(job, user),
+                         read_guest_is(job->view, user));
     const struct span nick = span_text(occupant ? occupant->nick : joined->nick);
     /* A device that is connected, but has not joined again yet, is awake. */
     if (access != PUSH_ROOM_STALE && joined->entered_index < job->event->index &&

@@ -55,6 +55,18 @@ static UChar32 name_next(const UChar *units, int32_t *at)
     return U16_IS_LEAD((UChar)first) ? U16_GET_SUPPLEMENTARY(first, units[(*at)++]) : first;
 }
 
+/* Persian and Indic keyboards type them within names, but a nickname cannot have them
+ * (RFC 3454, B.1). Returns the new size. */
+static int32_t name_drop_joiners(UChar *units, int32_t size)
+{
+    int32_t kept = 0;
+
+    for (int32_t i = 0; i < size; i++)
+        if (!u_hasBinaryProperty(units[i], UCHAR_JOIN_CONTROL))
+            units[kept++] = units[i];
+    return kept;
+}
+
 int guest_name_prepare(struct span typed, struct arena *arena, char **ret_name)
 {
     UChar raw[GUEST_NAME_TYPED_MAX], normal[NAME_UNITS_MAX];
@@ -66,6 +78,7 @@ int guest_name_prepare(struct span typed, struct arena *arena, char **ret_name)
         return ERR_TOO_BIG;
     (void)u_strFromUTF8(raw, GUEST_NAME_TYPED_MAX, &size, typed.ptr, (int32_t)typed.size,
                         &error);
+    size = U_SUCCESS(error) ? name_drop_joiners(raw, size) : 0;
     const UNormalizer2 *form = unorm2_getNFKCInstance(&error);
     size = unorm2_normalize(form, raw, size, normal, NAME_UNITS_MAX, &error);
     if (U_FAILURE(error))

@@ -46,6 +46,18 @@ uint64_t read_guest_next_due(const struct statedb_view *view)
                : UINT64_MAX;
 }
 
+char *read_guest_first_due(const struct statedb_view *view, struct arena *arena)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+
+    keyspace_cluster(&key, KEYSPACE_GROUP, KEYSPACE_CLUSTER_GUEST_DUE);
+    CLEANUP(read_cursor_done)
+    struct read_cursor cursor = read_cursor_prefix(view, KEYSPACE_CLUSTER, &key, NULL);
+    return read_cursor_next(&cursor)
+               ? arena_text(arena, span_from(cursor.key, key.size + sizeof(uint64_t)))
+               : NULL;
+}
+
 struct read_guests read_guests_open(const struct statedb_view *view, struct span after,
                                     int *ret_rc)
 {

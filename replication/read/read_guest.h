@@ -11,6 +11,7 @@
  * Addresses may be full JIDs. Ownership, threads and errors as in read.h. */
 #pragma once
 
+#include "base/util/arena.h"
 #include "replication/read/read.h"
 
 #define READ_GUEST_PREFIX "guest-"
@@ -26,6 +27,16 @@ static inline bool read_guest_has_ended(const Store__Guest *guest, uint64_t now_
 {
     return guest->ended_us || guest->until_us <= now_us;
 }
+
+/* An access that has ended by itself is due at once, until the leader has written the audit
+ * record (guest_plan_sweep()). */
+static inline bool read_guest_awaits_record(const Store__Guest *guest)
+{
+    return guest->ended_us && guest->due_us == guest->ended_us;
+}
+
+/* The address of the guest that is due first; NULL if there is none. */
+char *read_guest_first_due(const struct statedb_view *view, struct arena *arena);
 
 /* When the guest was admitted to the room; 0 if it is no member, or after a failed read. */
 uint64_t read_guest_since(const struct statedb_view *view, struct span room, struct span guest);

@@ -164,3 +164,21 @@ int guest_list_invitations(const struct statedb_view *view,
     *ret_invitations = all;
     return rc < 0 ? rc : (int)count;
 }
+
+const char *guest_list_state(const Store__UserRow *row)
+{
+    switch (row->guest->end) {
+    case STORE__GUEST__END__NONE:
+        return row->is_disabled ? "disabled" : "active";
+    case STORE__GUEST__END__DATE:
+        return "expired";
+    case STORE__GUEST__END__SPONSOR:
+        return "no-sponsor";
+    case STORE__GUEST__END__ROOMLESS:
+        return "no-room";
+    case STORE__GUEST__END__RESTORED:
+        return "restored";
+    default:
+        return "ended";
+    }
+}

@@ -37,3 +37,6 @@ struct guest_list_invitation {
 int guest_list_invitations(const struct statedb_view *view,
                            const struct guest_list_filter *filter, uint64_t now_us,
                            struct arena *arena, struct guest_list_invitation **ret_invitations);
+
+/* Guest.state of guest.proto, such as "expired". */
+const char *guest_list_state(const Store__UserRow *row);

@@ -70,7 +70,8 @@ static struct guest_plan plan_audited(const struct guest_plan_caller *caller,
     if (!actor)
         return plan;
     json_t *request = json_pack(
-        "{s:s*, s:s*, s:s*, s:s*, s:s*, s:s*}", "id", plan.id, "guest", plan.guest, "name",
+        "{s:s*, s:s*, s:s*, s:s*, s:s*, s:s*, s:s*}", "id", plan.id, "cause", plan.cause,
+        "guest", plan.guest, "name",
         plan.command->guest_change->name[0] ? plan.command->guest_change->name : NULL, "room",
         plan.room, "sponsor", plan.sponsor, "until",
         plan.until_us ? utc_time_format(plan.until_us, UTC_TIME_RFC3339, until) : NULL);
@@ -355,8 +356,7 @@ struct guest_plan_offer guest_plan_look(const struct guest_plan_caller *caller,
                                      plan.until_us};
 }
 
-/* A resource cannot mix the directions of writing (RFC 3454, 6), so a name that is written from
- * right to left cannot have the mark. */
+/* Resourceprep normalizes by Unicode 3.2, so it changes a few rare letters. */
 static bool plan_is_nick(const char *name, struct arena *arena)
 {
     const struct span nick = span_text(arena_printf(arena, "%s" GUEST_NAME_MARK, name));
@@ -504,6 +504,22 @@ struct guest_plan guest_plan_end(const struct guest_plan_caller *caller, const c
 
     plan.until_us = 0;
     return plan.command ? plan_audited(caller, plan, caller->user, "GuestService/End") : plan;
+}
+
+struct guest_plan guest_plan_sweep(const struct guest_plan_caller *caller)
+{
+    struct guest_plan plan = plan_begin(caller, STORE__GUEST_CHANGE__KIND__EXPIRE);
+    const Store__UserRow *row = NULL;
+
+    plan.guest = read_guest_first_due(caller->view, caller->arena);
+    if (!plan.guest || guest_list_row(caller->view, plan.guest, caller->arena, &row) != 1 ||
+        !read_guest_awaits_record(row->guest))
+        return plan;
+    plan.command->guest_change->guest = plan.guest;
+    plan.command->guest_change->until_us = row->guest->ended_us;
+    plan.sponsor = row->guest->sponsor[0] ? row->guest->sponsor : NULL;
+    plan.cause = guest_list_state(row);
+    return plan_audited(caller, plan, "system", "Guest/lapsed");
 }
 
 struct guest_plan_refusal guest_plan_outcome(const Store__Result *result, struct arena *arena)

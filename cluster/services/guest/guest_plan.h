@@ -43,6 +43,7 @@ struct guest_plan {
     char *sponsor, *room, *note; /* invite, accept, revoke */
     uint64_t until_us;           /* invite, accept, extend: the guest's end date */
     uint64_t expires_us;         /* invite: of the link */
+    const char *cause;           /* sweep: why an access has ended */
 };
 
 struct guest_plan_caller {
@@ -112,6 +113,10 @@ struct guest_plan guest_plan_end(const struct guest_plan_caller *caller, const c
 
 /* A user must be the invitation's sponsor or an owner of its room. */
 struct guest_plan guest_plan_revoke(const struct guest_plan_caller *caller, const char *id);
+
+/* For the leader, while read_guest_next_due() has passed: ends and removes guests, or writes
+ * the audit record of one automatic end. Never refused. */
+struct guest_plan guest_plan_sweep(const struct guest_plan_caller *caller);
 
 /* What the applier's result of any of these commands means. */
 struct guest_plan_refusal guest_plan_outcome(const Store__Result *result, struct arena *arena);

@@ -72,7 +72,7 @@ void push_room_each(const struct statedb_view *view, struct span room, object_st
 enum push_room_access push_room_access(const Admin__PushRoom *joined,
                                        const Admin__PushDevice *device,
                                        const Store__RoomRow *room, bool is_occupant,
-                                       Store__RoomAffiliation affiliation)
+                                       Store__RoomAffiliation affiliation, bool is_guest)
 {
     const Store__RoomConfig *config = room->config;
 
@@ -88,7 +88,7 @@ enum push_room_access push_room_access(const Admin__PushRoom *joined,
     if (config && config->is_members_only &&
         affiliation == STORE__ROOM_AFFILIATION__AFFILIATION_NONE)
         return PUSH_ROOM_STALE;
-    const bool may_have_new_password =
-        config && config->password[0] && room->config_index > joined->entered_index;
+    const bool may_have_new_password = !is_guest && config && config->password[0] &&
+                                       room->config_index > joined->entered_index;
     return may_have_new_password ? PUSH_ROOM_STALE : PUSH_ROOM_ASLEEP;
 }

@@ -35,8 +35,9 @@ void push_room_stage_removal(struct object_batch *batch, struct span room, struc
 void push_room_each(const struct statedb_view *view, struct span room, object_store_fn each,
                     void *arg);
 
-/* is_occupant: the device has a session that is in the room. affiliation: the user's. Pure. */
+/* is_occupant: the device has a session that is in the room. affiliation: the user's. A guest
+ * needs no password. Pure. */
 enum push_room_access push_room_access(const Admin__PushRoom *joined,
                                        const Admin__PushDevice *device,
                                        const Store__RoomRow *room, bool is_occupant,
-                                       Store__RoomAffiliation affiliation);
+                                       Store__RoomAffiliation affiliation, bool is_guest);

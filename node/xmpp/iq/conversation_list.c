@@ -4,10 +4,10 @@
 #include <stdlib.h>
 
 #include "base/util/hashmap.h"
-#include "cluster/services/directory/directory_profile.h"
 #include "node/im/core/im.h"
 #include "node/im/core/packet.h"
 #include "node/xmpp/iq/mam_page.h"
+#include "node/xmpp/iq/room_mention.h"
 #include "node/xmpp/pep/pep_batch.h"
 #include "proto/xmpp/ext/bookmarks.h"
 #include "replication/read/read.h"
@@ -419,11 +419,8 @@ int conversation_list_read(struct conversation_list *list)
     list->tag = read_archive_id_tag(list->view, list->user);
     list->is_complete = true;
     list->page = arena_zeroed(&list->arena, (list->max + 1) * sizeof(void *));
-    l.scan.name = list->request
-                      ? span_text(list->request->name)
-                      : directory_profile_roster_name(list->view,
-                                                      directory_profile_visibility(list->view),
-                                                      list->user, true, &list->arena);
+    l.scan.name = list->request ? span_text(list->request->name)
+                                : room_mention_name(list->view, list->user, &list->arena);
     list->name = l.scan.name;
     l.has_blocks =
         !list->request && list_check(&l, read_has_blocks(list->view, list->user)) == 1;

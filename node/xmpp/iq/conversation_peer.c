@@ -4,8 +4,8 @@
 #include "base/util/cleanup.h"
 #include "base/util/hashmap.h"
 #include "base/util/macros.h"
-#include "cluster/services/directory/directory_profile.h"
 #include "node/im/core/packet.h"
+#include "node/xmpp/iq/room_mention.h"
 #include "node/xmpp/pep/pep_batch.h"
 #include "proto/rpc/rpc_message.h"
 #include "proto/xml/xml_node.h"
@@ -101,8 +101,7 @@ static Peering__ListRoomsRequest *hosted_request(struct conversation_list *list,
 {
     struct arena *arena = &list->arena;
     Peering__ListRoomsRequest *request = RPC_MESSAGE_NEW(arena, peering__list_rooms_request);
-    const struct span name = directory_profile_roster_name(
-        list->view, directory_profile_visibility(list->view), list->user, true, arena);
+    const struct span name = room_mention_name(list->view, list->user, arena);
 
     request->user = arena_text(arena, list->user);
     request->name = arena_text(arena, name.size ? name : SPAN(""));

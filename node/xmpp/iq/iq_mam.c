@@ -6,12 +6,12 @@
 #include "base/util/arena.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
-#include "cluster/services/directory/directory_profile.h"
 #include "node/im/core/im.h"
 #include "node/im/room/rooms.h"
 #include "node/xmpp/core/xmpp_iq.h"
 #include "node/xmpp/core/xmpp_session_state.h"
 #include "node/xmpp/iq/mam_search.h"
+#include "node/xmpp/iq/room_mention.h"
 #include "proto/xml/xml_writer.h"
 #include "proto/xmpp/im/mam_query.h"
 #include "replication/read/read_archive.h"
@@ -158,8 +158,7 @@ static int archive_read_request(struct archive_request *r, const struct xml_node
             .room = archive_owner(r),
             .user = r->iq->requester,
             .nick = q->nick,
-            .name = directory_profile_roster_name(view, directory_profile_visibility(view),
-                                                  r->iq->requester, true, r->iq->arena)};
+            .name = room_mention_name(view, r->iq->requester, r->iq->arena)};
     }
     r->page.query_id = q->query_id;
     r->page.is_flipped = q->is_flipped;

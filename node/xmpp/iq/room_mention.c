@@ -4,12 +4,14 @@
 #include "base/util/cleanup.h"
 #include "base/util/decimal.h"
 #include "base/util/fnv.h"
+#include "cluster/services/directory/directory_profile.h"
 #include "node/im/core/im.h"
 #include "proto/archive/index_terms.h"
 #include "proto/archive/message_terms.h"
 #include "proto/auth/text_fold.h"
 #include "replication/read/read_address.h"
 #include "replication/read/read_conversation.h"
+#include "replication/read/read_guest.h"
 #include "replication/read/read_room.h"
 #include "replication/read/read_team.h"
 
@@ -23,6 +25,17 @@ struct span room_mention_default_nick(struct span user, struct arena *arena)
 {
     return span_text(
         arena_printf(arena, "@%.*s", SPAN_ARG(span_first(user, span_index(user, '@')))));
+}
+
+struct span room_mention_name(const struct statedb_view *view, struct span user,
+                              struct arena *arena)
+{
+    READ_OWNED Store__UserRow *row = NULL;
+
+    return read_guest(view, user, &row) == 1
+               ? arena_copy(arena, span_text(row->guest->name))
+               : directory_profile_roster_name(view, directory_profile_visibility(view), user,
+                                               true, arena);
 }
 
 static void mentioned_take_occupant(struct room_mention *who, const Store__RoomOccupantRow *row)

@@ -26,6 +26,10 @@ struct room_mention {
 /* "@ID", for a user who has chosen no nickname. */
 struct span room_mention_default_nick(struct span user, struct arena *arena);
 
+/* The name by which others mention the user: the directory's, or the one that a guest chose. */
+struct span room_mention_name(const struct statedb_view *view, struct span user,
+                              struct arena *arena);
+
 /* index: of the message in this cluster's log. text: mention_read() of its body. */
 bool room_mention_is_in(struct room_mention *who, const Store__MessageRow *m, uint64_t index,
                         const struct mention_text *text);

@@ -293,6 +293,24 @@ static void guest_remove(struct apply *a, char *address, uint64_t due_us)
     apply_user_put(a, span_text(address), row);
 }
 
+static uint64_t guest_removal_us(const Store__Guest *guest)
+{
+    return guest->ended_us + (APPLY_GUEST_ROW_KEPT_DAYS * UTC_TIME_DAY_US);
+}
+
+/* The command carries the audit record of an automatic end. */
+static enum refusal guest_record_end(struct apply *a, const Store__GuestChange *c)
+{
+    const struct span address = span_text(c->guest);
+    Store__UserRow *row = apply_guest_row(a, address);
+
+    if (!row || !read_guest_awaits_record(row->guest) || row->guest->ended_us != c->until_us)
+        return REFUSAL_GONE;
+    apply_guest_row_set_due(a, address, row->guest, guest_removal_us(row->guest));
+    apply_user_put(a, address, row);
+    return REFUSAL_NONE;
+}
+
 static void guest_expire(struct apply *a)
 {
     CLEANUP(strbuf_done) struct strbuf upper = {0};
@@ -309,10 +327,10 @@ static void guest_expire(struct apply *a)
         cost += row && row->guest->ended_us ? GUEST_REMOVAL_COST : 1;
         if (!row)
             apply_delete_key(a, KEYSPACE_CLUSTER, due.rows[i].key);
-        else if (row->guest->ended_us)
-            guest_remove(a, address, row->guest->due_us);
-        else
+        else if (!row->guest->ended_us)
             apply_guest_access_end(a, span_text(address), STORE__GUEST__END__DATE);
+        else if (guest_removal_us(row->guest) <= a->stamp_us)
+            guest_remove(a, address, MAX(row->guest->due_us, guest_removal_us(row->guest)));
     }
     a->result->has_more = cost >= GUEST_EXPIRY_STEP;
 }
@@ -342,7 +360,7 @@ static bool guest_is_good(const Store__GuestChange *c)
 
     switch (c->kind) {
     case STORE__GUEST_CHANGE__KIND__EXPIRE:
-        return true;
+        return !c->guest[0] || has_guest;
     case STORE__GUEST_CHANGE__KIND__INVITE:
         return has_key && c->invitation && c->invitation->room &&
                apply_is_bare(span_text(c->invitation->room->room)) &&
@@ -367,6 +385,8 @@ void apply_guest_change(struct apply *a, const Store__GuestChange *c)
 
     if (!guest_is_good(c))
         apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED);
+    else if (c->kind == STORE__GUEST_CHANGE__KIND__EXPIRE && c->guest[0])
+        refusal = guest_record_end(a, c);
     else if (c->kind == STORE__GUEST_CHANGE__KIND__EXPIRE)
         guest_expire(a);
     else if (c->kind == STORE__GUEST_CHANGE__KIND__INVITE)

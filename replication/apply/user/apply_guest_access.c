@@ -12,7 +12,9 @@
 #include "replication/apply/user/apply_guest_row.h"
 #include "replication/apply/user/apply_item.h"
 #include "replication/apply/user/apply_users.h"
+#include "replication/read/read_archive.h"
 #include "replication/read/read_invitation.h"
+#include "replication/read/read_time.h"
 
 #define ACCESS_BOOKMARKS "urn:xmpp:bookmarks:1"
 
@@ -88,6 +90,36 @@ static void access_publish(struct apply *a, struct span address, Store__ItemStep
     *a->result = result;
 }
 
+static bool access_note_stamp(const struct read_archive_row *row, void *arg)
+{
+    uint64_t *latest_us = arg;
+
+    *latest_us = MAX(*latest_us, row->stamp_us);
+    return true;
+}
+
+/* Later than all of the room's messages. They may have this entry's time, or a future one after
+ * the log's time was set back (apply_time.h). */
+static uint64_t access_since_us(struct apply *a, struct span room)
+{
+    READ_OWNED Store__TimeRow *time = NULL;
+    uint64_t latest_us = a->stamp_us;
+    bool is_complete = false;
+
+    (void)apply_checked(a, read_time(a->view, &time));
+    for (size_t i = 0; time && i < time->n_periods; i++) {
+        const struct read_archive_query last = {.with = SPAN_NONE,
+                                                .before = time->periods[i]->last_index + 1,
+                                                .is_live_only = true,
+                                                .shows_hidden = true,
+                                                .max = 1,
+                                                .is_backwards = true};
+        (void)apply_checked(
+            a, read_archive(a->view, room, &last, access_note_stamp, &latest_us, &is_complete));
+    }
+    return latest_us + 1;
+}
+
 void apply_guest_access_admit(struct apply *a, struct span address, char *const *rooms,
                               size_t count)
 {
@@ -104,7 +136,7 @@ void apply_guest_access_admit(struct apply *a, struct span address, char *const 
         member.affiliation = ROOM_PRIVILEGE_MEMBER;
         member.nick = access_free_nick(a, room.name, address, row->guest->nick);
         member.stamp_us = a->stamp_us;
-        member.guest_since_us = a->stamp_us + 1; /* earlier entries may have this time */
+        member.guest_since_us = access_since_us(a, room.name);
         member.is_unannounced = true;
         apply_room_row_put_member(a, &room, address, &member);
         apply_occupant_notify_absent(a, &room, address);
@@ -131,8 +163,9 @@ void apply_guest_access_end(struct apply *a, struct span address, Store__Guest__
     if (!guest->ended_us) {
         guest->ended_us = a->stamp_us;
         guest->was_disabled = row->is_disabled;
-        apply_guest_row_set_due(a, address, guest,
-                                a->stamp_us + (APPLY_GUEST_ROW_KEPT_DAYS * UTC_TIME_DAY_US));
+        const uint64_t kept_us =
+            cause == STORE__GUEST__END__FINAL ? APPLY_GUEST_ROW_KEPT_DAYS * UTC_TIME_DAY_US : 0;
+        apply_guest_row_set_due(a, address, guest, a->stamp_us + kept_us);
     }
     for (size_t i = 0; i < guest->n_rooms; i++)
         if (apply_room_row_find(a, span_text(guest->rooms[i]), &room))

@@ -20,6 +20,7 @@ from console import console_page
 from console.console_page import act, browser, inspect, row, section, to_close
 from faults.node_time import pass_time
 from login.devices import fast_login, fast_token, is_open
+from messages import inbox
 from messages.push_providers import Providers
 from messages.push_site import add_app, apns_options, enable
 from peering.peers import back_up, peer, restore_in_place
@@ -185,6 +186,49 @@ def every_end_takes_connections_tokens_and_push_registrations():
         expect(visit.state() == state, end(visit), visit.state())
         expect(not visit.has_access() and not fast_login(at, visit.name, token))
         expect("is a guest" in refusal(at, "user", "enable", visit.name))
+        if state != "ended":
+            record = f"ended the access of the guest {visit.address}: {state}"
+            wait_for(record, lambda wanted=record: wanted in at.ctl("audit").stdout)
+
+
+@case
+def a_sleeping_phone_learns_of_mentions():
+    at = new_node()
+    providers, token = Providers(at.pki), uuid.uuid4().hex * 2
+    add_app(at, "ios", providers.apns_key_file(), *apns_options(at, providers))
+    at.insist("push", "update", "--enabled", "true")
+    visit = Visit(at).admit()
+    host, phone = signed_in(at, visit.sponsor), visit.enter()
+    occupant.entered(host, visit.room, "Host")
+    expect(enable(phone, token, app="ios") == "iq result")
+    phone.leave()
+    occupant.told(host, visit.room, NICK, "unavailable")
+    at.ctl("room", "update", visit.room, "--password-stdin", stdin="which no guest needs")
+    for count, text in enumerate(("Hello all", "Hello @Kim"), 1):
+        occupant.say(host, visit.room, text)
+        wait_for(text, lambda least=count: len(providers.accepted.get(token, [])) >= least)
+    expect([push["type"] for push in providers.accepted[token]] == ["room", "mention"])
+    expect(inbox.entry(visit.enter(), visit.room)["mentions"] == "1")
+
+
+@case
+def a_name_may_be_written_from_right_to_left():
+    at, visit = node(), Visit(node())
+    visit.name = accept(at, visit.invite(), "שרה").partition("@")[0]
+    expect("שרה (guest)" in at.ctl("room", "show", visit.room).stdout)
+
+
+@case
+def a_test_of_a_contact_knows_guests():
+    at, visit = node(), Visit(node()).admit()
+    at.ctl("room", "add", "hall", visit.sponsor)
+    for one, other, answer in (
+        (visit.address, visit.sponsor, "talks only in its own rooms"),
+        (visit.sponsor, visit.address, "talks only in its own rooms"),
+        (visit.address, f"hall@{occupant.SERVICE}", "no link has admitted it"),
+        (visit.address, visit.room, "may reach"),
+    ):
+        expect(answer in (said := at.ctl("wall", "test", one, other).stdout), said)
 
 
 @case

@@ -21,6 +21,8 @@ static void names_are_prepared_or_refused(void **state)
         {"Korean", "김민수", "김민수", 0},
         {"vowel signs", "किरण", "किरण", 0},
         {"right to left", "שרה", "שרה", 0},
+        {"a non-joiner", "علی\u200cرضا", "علیرضا", 0},
+        {"a joiner", "ශ්\u200dරී", "ශ්රී", 0},
         {"outside the BMP", "\U00020bb7田", "\U00020bb7田", 0},
         {"longest", TEN TEN TEN TEN " ", TEN TEN TEN TEN, 0},
         {"too long", TEN TEN TEN TEN "x", NULL, ERR_TOO_BIG},

@@ -9,7 +9,7 @@ static const struct access_case {
     uint64_t bind_index, created_index, config_index, host_peer;
     enum push_room_access want;
     Store__RoomAffiliation affiliation;
-    bool is_occupant, is_members_only, has_password;
+    bool is_occupant, is_members_only, has_password, is_guest;
 } cases[] = {
     {.name = "occupant", .want = PUSH_ROOM_PRESENT, .is_occupant = true, .host_peer = 1},
     {.name = "asleep", .want = PUSH_ROOM_ASLEEP, .bind_index = 10, .config_index = 30},
@@ -27,6 +27,11 @@ static const struct access_case {
      .affiliation = STORE__ROOM_AFFILIATION__AFFILIATION_MEMBER},
     {.name = "same password", .want = PUSH_ROOM_ASLEEP, .has_password = true},
     {.name = "new password", .want = PUSH_ROOM_STALE, .has_password = true, .config_index = 30},
+    {.name = "guest",
+     .want = PUSH_ROOM_ASLEEP,
+     .has_password = true,
+     .config_index = 30,
+     .is_guest = true},
 };
 
 static void access_case_holds(void **state)
@@ -47,8 +52,9 @@ static void access_case_holds(void **state)
     room.created_index = t->created_index;
     room.config_index = t->config_index;
     room.host_peer = t->host_peer;
-    assert_int_equal(push_room_access(&joined, &device, &room, t->is_occupant, t->affiliation),
-                     t->want);
+    assert_int_equal(
+        push_room_access(&joined, &device, &room, t->is_occupant, t->affiliation, t->is_guest),
+        t->want);
 }
 
 int main(void)

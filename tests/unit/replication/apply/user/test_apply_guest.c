@@ -6,6 +6,7 @@
 #include "base/util/utc_time.h"
 #include "replication/apply/user/apply_guest.h"
 #include "replication/apply/user/apply_guest_row.h"
+#include "replication/read/read_archive.h"
 #include "replication/read/read_guest.h"
 #include "replication/read/read_invitation.h"
 #include "replication/read/read_item.h"
@@ -314,6 +315,112 @@ static void access_ends_at_the_date_and_can_return(void **state)
     assert_int_equal(read_guest_next_due(store_view(s)), UINT64_MAX);
 }
 
+static void an_automatic_end_gets_one_record(void **state)
+{
+    Store__GuestChange c = STORE__GUEST_CHANGE__INIT;
+
+    (void)state;
+    admit_kim();
+    c.guest = UNCONST(KIM);
+    assert_string_equal(change(&c), "gone");
+    assert_string_equal(set_disabled(STORE_ALICE, true), "");
+    c.until_us = read_guest_next_due(store_view(s));
+    assert_true(c.until_us <= s->stamp_us);
+    pass_days(1);
+    assert_string_equal(kim(), "sponsor alice");
+    assert_string_equal(change(&c), "");
+    assert_int_equal(read_guest_next_due(store_view(s)),
+                     c.until_us + (APPLY_GUEST_ROW_KEPT_DAYS * UTC_TIME_DAY_US));
+    assert_string_equal(change(&c), "gone");
+}
+
+static void set_time_back(uint64_t us)
+{
+    Store__TimeSet c = STORE__TIME_SET__INIT;
+
+    c.previous_us = s->stamp_us;
+    s->stamp_us -= us;
+    assert_done(store_apply(s, STORE_COMMAND(TIME_SET, time_set, &c)));
+}
+
+static void confirm_time(void)
+{
+    Store__TimeRepair c = STORE__TIME_REPAIR__INIT;
+
+    c.rows_max = 7;
+    while (store_apply(s, STORE_COMMAND(TIME_REPAIR, time_repair, &c)).has_more)
+        continue;
+}
+
+static bool count_row(const struct read_archive_row *row, void *arg)
+{
+    size_t *counts = arg;
+
+    counts[row->stamp_us >= kim_since()] += !read_room_is_notice(row->message);
+    return true;
+}
+
+static void assert_kim_reads(size_t hidden, size_t shown)
+{
+    const struct read_archive_query all = {.with = SPAN_NONE, .max = 100};
+    size_t counts[2] = {};
+    bool is_complete = false;
+
+    assert_true(read_archive(store_view(s), SPAN(TEA), &all, count_row, counts, &is_complete) >=
+                0);
+    assert_int_equal(counts[0], hidden);
+    assert_int_equal(counts[1], shown);
+}
+
+static void say_a_minute_later(void)
+{
+    s->stamp_us += UTC_TIME_DAY_US / 1440;
+    assert_string_equal(act('a', ROOMCASE_SAY, "", ""), "");
+    s->stamp_us += UTC_TIME_DAY_US / 1440;
+}
+
+static void set_clock_a_year_ahead(void)
+{
+    s->stamp_us = in_days(58 * 365);
+    assert_string_equal(act('a', ROOMCASE_ENTER, "Alice", ""), "");
+    say_a_minute_later();
+    s->stamp_us = in_days(365);
+    say_a_minute_later();
+}
+
+static void dates_of_a_wrong_clock_are_corrected(void **state)
+{
+    Store__GuestInvitation *link = NULL;
+
+    (void)state;
+    set_clock_a_year_ahead();
+    admit_kim();
+    say_a_minute_later();
+    assert_string_equal(invite(1, WORK, STORE_BOB, 5), "");
+    set_time_back(365 * UTC_TIME_DAY_US);
+    say_a_minute_later();
+    confirm_time();
+    assert_kim_reads(2, 2);
+    assert_in_range(read_guest_next_due(store_view(s)), in_days(9), in_days(10));
+    assert_int_equal(read_invitation(store_view(s), span_text(key_of(1)), &s->arena, &link), 1);
+    assert_in_range(link->expires_us, in_days(4), in_days(5));
+    assert_string_equal(kim(), "active alice tea");
+}
+
+static void a_new_guest_reads_no_message_with_a_future_date(void **state)
+{
+    (void)state;
+    set_clock_a_year_ahead();
+    set_time_back(365 * UTC_TIME_DAY_US);
+    admit_kim();
+    const uint64_t until_us = read_guest_next_due(store_view(s));
+    assert_kim_reads(2, 0);
+    say_a_minute_later();
+    confirm_time();
+    assert_kim_reads(2, 1);
+    assert_int_equal(read_guest_next_due(store_view(s)), until_us);
+}
+
 static void a_hold_delays_the_removal(void **state)
 {
     Store__ArchivePolicySet c = STORE__ARCHIVE_POLICY_SET__INIT;
@@ -516,6 +623,9 @@ int main(void)
         TEST(a_link_dies_with_its_grounds),
         TEST(the_later_end_date_brings_its_sponsor),
         TEST(access_ends_at_the_date_and_can_return),
+        TEST(an_automatic_end_gets_one_record),
+        TEST(dates_of_a_wrong_clock_are_corrected),
+        TEST(a_new_guest_reads_no_message_with_a_future_date),
         TEST(a_hold_delays_the_removal),
         TEST(a_sponsor_cannot_undo_a_disabling_or_a_final_end),
         TEST(a_guest_follows_its_sponsor),
