@@ -86,6 +86,16 @@ function reviewEntry(rules: Page[]): Entry {
   return entry(t("Reviews"), pages);
 }
 
+function checkEntry(): Entry {
+  return entry(
+    t("Checks"),
+    page("checks", t("Checks"), Checks),
+    page("expiry", t("Expiry dates"), Expiries),
+    page("logs", t("Logs"), Logs, "DiagService_ListLogs"),
+    page("capture", t("Capture"), CapturePage, "CaptureService_Get"),
+  );
+}
+
 function holdPages(): Page[] {
   return [
     ...page("holds", t("Legal holds"), Holds, "HoldService_List"),
@@ -160,13 +170,7 @@ function fullMenu(cluster: string): Group[] {
       t("Cluster"),
       [
         entry(t("Nodes"), page("nodes", t("Nodes"), Nodes)),
-        entry(
-          t("Checks"),
-          page("checks", t("Checks"), Checks),
-          page("expiry", t("Expiry dates"), Expiries),
-          page("logs", t("Logs"), Logs, "DiagService_ListLogs"),
-          page("capture", t("Capture"), CapturePage, "CaptureService_Get"),
-        ),
+        checkEntry(),
         entry(t("Jobs"), page("jobs", t("Jobs"), Jobs)),
         entry(t("Backups"), page("backups", t("Backups"), Backups)),
       ],
