@@ -2,7 +2,9 @@
 #include "admin/system/check_certs.h"
 
 #include <openssl/err.h>
+#include <openssl/pem.h>
 #include <openssl/x509v3.h>
+#include <stdlib.h>
 
 #include "admin/system/expiry_list.h"
 #include "base/net/tls_pem.h"
@@ -40,6 +42,31 @@ static bool check_certs_is_public(const X509 *leaf)
     return is_public;
 }
 
+/* Adds those certificates of the system's CA bundle that contain the name of the leaf's issuer.
+ * Decoding all of them takes a tenth of a second or more, and this check runs each minute. */
+static void check_certs_load_bundle(X509_STORE *store, const X509 *leaf)
+{
+    const char *path = getenv(X509_get_default_cert_file_env());
+    BIO *bundle = BIO_new_file(path ? path : X509_get_default_cert_file(), "r");
+    const unsigned char *name = NULL;
+    unsigned char *der = NULL;
+    size_t name_size = 0;
+    long size = 0;
+
+    while (bundle && X509_NAME_get0_der(X509_get_issuer_name(leaf), &name, &name_size) == 1 &&
+           PEM_bytes_read_bio(&der, &size, NULL, PEM_STRING_X509_TRUSTED, bundle, NULL,
+                              (void *)"") == 1) {
+        const unsigned char *at = der;
+        X509 *candidate =
+            memmem(der, (size_t)size, name, name_size) ? d2i_X509_AUX(NULL, &at, size) : NULL;
+        if (candidate)
+            (void)X509_STORE_add_cert(store, candidate);
+        X509_free(candidate);
+        OPENSSL_free(der);
+    }
+    BIO_free(bundle);
+}
+
 /* Warns of a missing intermediate if only the leaf is served. An issuer that this machine does
  * not know is taken for a private root, which clients have as a trust anchor. */
 static void check_certs_chain(struct check_report *c, SSL_CTX *context, X509 *leaf)
@@ -49,7 +76,8 @@ static void check_certs_chain(struct check_report *c, SSL_CTX *context, X509 *le
     if ((SSL_CTX_get0_chain_certs(context, &chain) == 1 && sk_X509_num(chain) > 0) ||
         X509_self_signed(leaf, 0) == 1)
         return;
-    (void)SSL_CTX_set_default_verify_paths(context);
+    check_certs_load_bundle(SSL_CTX_get_cert_store(context), leaf);
+    (void)SSL_CTX_set_default_verify_dir(context);
     if (node->tls.admin_ca[0])
         (void)SSL_CTX_load_verify_file(context, node->tls.admin_ca);
     if (node->tls.client_ca[0])

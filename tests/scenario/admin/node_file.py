@@ -88,6 +88,17 @@ def chains_in_any_order_and_a_missing_intermediate():
             (pki / name).write_text((issuer / name).read_text())
         said = node.ctl("check", "certs", may_fail=True).stdout
         expect("an intermediate may be missing" in said, said)
+        bundle = node.folder / "bundle.pem"
+        node.stop()
+        node.environment["SSL_CERT_FILE"] = str(bundle)
+        make_certificate(issuer, "n1", "/CN=n1", f"subjectAltName=DNS:{DOMAIN}")
+        for name in ("n1.pem", "n1.key"):
+            (pki / name).write_text((issuer / name).read_text())
+        node.start_blank()
+        for names, is_known in ((["ca"], False), (["ca", "middle"], True)):
+            bundle.write_text("".join((pki / f"{name}.pem").read_text() for name in names))
+            said = node.ctl("check", "certs", may_fail=True).stdout
+            expect(("an intermediate may be missing" in said) == is_known, names, said)
 
 
 @case
