@@ -9,6 +9,7 @@
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/core/services_propose.h"
+#include "cluster/services/core/services_watch.h"
 #include "cluster/services/grant/grant_credential.h"
 #include "cluster/services/object/object_batch.h"
 #include "proto/rpc/object/kinds_access.h"
@@ -84,6 +85,13 @@ static void leaver_ended(int rc, const Store__Result *result, void *arg)
     leaver_poll_later(sweep);
 }
 
+/* True after a store error. */
+static bool leaver_has_credentials(const struct statedb_view *view)
+{
+    return object_store_any(view, &kinds_access_token) != 0 ||
+           object_store_any(view, &kinds_access_certificate) != 0;
+}
+
 static void leaver_poll(struct wheel_timer *timer, void *arg)
 {
     CLEANUP(object_batch_done) struct object_batch batch = {0};
@@ -91,9 +99,12 @@ static void leaver_poll(struct wheel_timer *timer, void *arg)
     struct replica *replica = sweep->services->replica;
     const uint64_t index = replica_applied(replica);
     struct replica_status status;
-    (void)timer;
     replica_status(replica, &status);
-    if (status.is_leader && index != sweep->swept_index) {
+    if (!status.is_leader || !leaver_has_credentials(replica_view(replica))) {
+        services_watch_await(sweep->services, timer, CONFIG_WATCH_FOREVER);
+        return;
+    }
+    if (index != sweep->swept_index) {
         sweep->swept_index = index;
         struct leaver_round round = {replica_view(replica), &batch};
         grant_credential_each(round.view, leaver_stage_end, &round);

@@ -12,6 +12,7 @@
 #include "cluster/services/backup/upload_census.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/core/services_propose.h"
+#include "cluster/services/core/services_watch.h"
 #include "cluster/services/directory/directory_account.h"
 #include "cluster/services/jobs/job_module.h"
 #include "presenced/admin/v1/shared_file.rpc.h"
@@ -25,7 +26,7 @@
 #define FILES_LIST_HINT "presencectl file list --user USER"
 
 enum {
-    FILES_LOOK_MS = 5000,
+    FILES_LOOK_MS = 5000,    /* after the start, and after a round that has erased files */
     FILES_ROUND_MS = 600000, /* each erasure makes every node look at all its files */
 };
 
@@ -279,7 +280,8 @@ static void files_round(struct wheel_timer *timer, void *arg)
     }
     change.action = STORE__UPLOAD_CHANGE__ACTION__FINISH;
     if (change.n_ids == 0)
-        loop_timer_after(r->services->loop, timer, FILES_LOOK_MS);
+        services_watch_await(r->services, timer,
+                             is_runner ? r->due_ms - now_ms : CONFIG_WATCH_FOREVER);
     else
         services_propose_silent(r->services,
                                 STORE_COMMAND(UPLOAD_CHANGE, upload_change, &change),

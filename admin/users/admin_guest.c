@@ -11,6 +11,7 @@
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/core/services_propose.h"
+#include "cluster/services/core/services_watch.h"
 #include "cluster/services/directory/directory_account.h"
 #include "cluster/services/guest/guest_list.h"
 #include "cluster/services/guest/guest_plan.h"
@@ -293,13 +294,15 @@ struct guests_sweep {
     bool is_closed;
 };
 
-static bool guests_has_due(const struct guests_sweep *sweep)
+static uint64_t guests_until_due_ms(const struct guests_sweep *sweep)
 {
     struct replica_status status;
 
     replica_status(sweep->services->replica, &status);
-    return status.is_leader &&
-           read_guest_next_due(replica_view(sweep->services->replica)) <= monoclock_wall_us();
+    const uint64_t due_us = status.is_leader
+                                ? read_guest_next_due(replica_view(sweep->services->replica))
+                                : UINT64_MAX;
+    return due_us == UINT64_MAX ? CONFIG_WATCH_FOREVER : config_watch_until_ms(due_us);
 }
 
 static void guests_poll_after(struct guests_sweep *sweep, uint64_t ms)
@@ -322,10 +325,10 @@ static void guests_poll(struct wheel_timer *timer, void *arg)
 {
     CLEANUP(arena_done) struct arena arena = {0};
     struct guests_sweep *sweep = arg;
-    (void)timer;
+    const uint64_t within_ms = guests_until_due_ms(sweep);
 
-    if (!guests_has_due(sweep)) {
-        guests_poll_after(sweep, GUESTS_POLL_MS);
+    if (within_ms > 0) {
+        services_watch_await(sweep->services, timer, within_ms);
         return;
     }
     const struct guest_plan plan = guest_plan_sweep(
