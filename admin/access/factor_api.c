@@ -15,6 +15,7 @@
 #include "cluster/services/core/services_propose.h"
 #include "cluster/services/directory/directory_account.h"
 #include "cluster/services/directory/directory_factor.h"
+#include "cluster/services/directory/directory_search_rpc.h"
 #include "cluster/services/grant/grant_credential.h"
 #include "cluster/services/sso/sso_site.h"
 #include "presenced/admin/v1/second_factor.rpc.h"
@@ -28,8 +29,7 @@
 enum {
     FACTOR_PAGE_DEFAULT = 100,
     FACTOR_PAGE_MAX = 1000,
-    FACTOR_SCAN_MAX = 20000, /* users that one page reads, so that the loop stays responsive */
-    FACTOR_NAMES_MAX = 10,   /* in a finding */
+    FACTOR_NAMES_MAX = 10, /* in a finding */
 };
 
 struct factor_call {
@@ -278,45 +278,47 @@ static void factor_list_add(struct rpc_call *call, Admin__SecondFactorList *list
     list->second_factors[list->n_second_factors++] = one;
 }
 
-static int factor_list_all(struct rpc_call *call, const char *after, size_t max,
-                           Admin__SecondFactorList *list)
+/* Answers with those of the users who exist. */
+static void factor_list_found(struct rpc_call *call,
+                              const struct directory_search_rpc_page *page)
 {
-    size_t seen = 0;
-    int rc = 0;
-
-    READ_EACH (read_users, it, services_context_view(call), span_text(after), SIZE_MAX, &rc) {
-        if (it.row->role[0] || directory_factor_of(it.row))
-            factor_list_add(call, list, it.user, it.row);
-        if (list->n_second_factors == max || ++seen == FACTOR_SCAN_MAX) {
-            list->next_page_token = arena_text(&call->arena, it.user);
-            break;
-        }
-    }
-    return rc;
-}
-
-static void factor_list(struct rpc_call *call, const Admin__ListSecondFactorsRequest *request)
-{
-    const size_t max =
-        request->page_size ? MIN(request->page_size, FACTOR_PAGE_MAX) : FACTOR_PAGE_DEFAULT;
     Admin__SecondFactorList list = ADMIN__SECOND_FACTOR_LIST__INIT;
-    READ_OWNED Store__UserRow *own = NULL;
     int rc = 0;
 
-    if (!services_context_has_directory(call))
-        return;
-    list.second_factors = arena_zeroed(&call->arena, max * sizeof(void *));
-    if (call->caller.role == RPC_ROLE_ADMIN)
-        rc = factor_list_all(call, request->page_token, max, &list);
-    else if (call->caller.session[0])
-        rc = read_user(services_context_view(call), span_text(call->caller.name), &own);
-    if (own)
-        factor_list_add(call, &list, span_text(call->caller.name), own);
+    list.second_factors = arena_zeroed(&call->arena, (page->count + 1) * sizeof(void *));
+    list.next_page_token = page->next_token;
+    for (size_t i = 0; rc >= 0 && i < page->count; i++) {
+        READ_OWNED Store__UserRow *row = NULL;
+        rc = read_user(services_context_view(call), page->addresses[i], &row);
+        if (rc == 1)
+            factor_list_add(call, &list, page->addresses[i], row);
+    }
     if (rc < 0)
         rpc_call_fail(call, rpc_status_of_err(rc), NULL, "the store cannot be read: %s",
                       err_name(rc));
     else
         rpc_call_finish(call, &list.base);
+}
+
+static void factor_list(struct rpc_call *call, const Admin__ListSecondFactorsRequest *request)
+{
+    const struct span own = span_text(call->caller.name);
+    struct directory_index_query query = {
+        .without = DIRECTORY_INDEX_REMOTE | DIRECTORY_INDEX_ORDINARY,
+        .after = arena_copy(&call->arena, span_text(request->page_token)),
+        .max = request->page_size ? MIN(request->page_size, FACTOR_PAGE_MAX)
+                                  : FACTOR_PAGE_DEFAULT};
+
+    if (!services_context_has_directory(call))
+        return;
+    directory_terms_want_all(query.clauses, &call->arena);
+    if (call->caller.role == RPC_ROLE_ADMIN)
+        directory_search_rpc_run(call, &query, factor_list_found);
+    else
+        factor_list_found(
+            call, &(struct directory_search_rpc_page){.addresses = &own,
+                                                      .count = call->caller.session[0] ? 1 : 0,
+                                                      .next_token = UNCONST("")});
 }
 
 /* ---- The check -------------------------------------------------------------------------- */

@@ -175,6 +175,23 @@ static void size_add_all_archives(struct size_count *c)
     (void)size_goes_on(c, rc);
 }
 
+/* While archive.days hides nothing, only an archive with a policy can have hidden messages. */
+static void size_add_policy_archives(struct size_count *c)
+{
+    int rc = 0;
+
+    READ_EACH (read_account_policies, it, c->view, SPAN_NONE, &rc) {
+        READ_OWNED Store__UserRow *user = NULL;
+        READ_OWNED Store__RoomRow *room = NULL;
+        int found = read_user(c->view, it.address, &user);
+        if (found == 0)
+            found = read_room(c->view, it.address, &room);
+        if (!size_goes_on(c, found) || (found == 1 && !size_add_archive(c, it.address)))
+            return;
+    }
+    (void)size_goes_on(c, rc);
+}
+
 /* Whether the change names the user, or one of the user's teams before its nth team. */
 static bool size_is_counted(const struct size_count *c, struct span user, size_t n)
 {
@@ -352,9 +369,10 @@ int retention_size_count(const struct retention_size_query *query, struct arena 
     ret_size->is_shorter = size_is_shorter(&c, next);
     if (query->policy)
         size_add_named_archives(&c);
-    else if (!query->settings ||
-             size_select(&c, READ_EXPIRY_ARCHIVES, c.present.archive_days, next->archive_days))
+    else if (size_select(&c, READ_EXPIRY_ARCHIVES, c.present.archive_days, next->archive_days))
         size_add_all_archives(&c);
+    else if (!query->settings)
+        size_add_policy_archives(&c);
     c.until_ms = monoclock_ms() + RETENTION_SIZE_PART_MS;
     if (size_select(&c, READ_EXPIRY_RECORD, c.present.compliance_days, next->compliance_days))
         size_add_record(&c);

@@ -25,9 +25,8 @@
 enum { INDEX_NAME_MAX = 64 }; /* bytes that decide the order */
 enum { INDEX_QUEUE_MAX = 1024, INDEX_USER_ID = 1 /* the unique index of the field `name` */ };
 
-/* A local user. One allocation: this, the address, the name in lower case, and the aligned
- * terms.
- */
+/* A local user. One allocation: this, the address, the name in lower case, the LDAP directory,
+ * and the aligned terms. */
 struct index_record {
     uint64_t last_seen_us; /* UINT64_MAX: it has a session */
     uint32_t size, terms_at;
@@ -88,8 +87,10 @@ static struct index_record *index_make_record(const struct directory_index_user 
     const char *name = object_rules_fold(
         span_text(directory_user_full_name(user->entry, user->person, arena)), arena);
     const size_t name_size = strnlen(name, INDEX_NAME_MAX);
+    const size_t directory_at = address.size + name_size + 2,
+                 directory_size = strlen(user->entry->ldap_directory) + 1;
     size_t at =
-        index_padded(offsetof(struct index_record, address) + address.size + name_size + 2);
+        index_padded(offsetof(struct index_record, address) + directory_at + directory_size);
     size_t size = at;
 
     directory_terms_of_local(user->entry, user->person, arena, &terms);
@@ -103,6 +104,7 @@ static struct index_record *index_make_record(const struct directory_index_user 
     record->login = user->login;
     memcpy(record->address, address.ptr, address.size);
     memcpy(record->address + address.size + 1, name, name_size);
+    memcpy(record->address + directory_at, user->entry->ldap_directory, directory_size);
     for (size_t i = 0; i < terms.count; i++) {
         struct term *term = (void *)((char *)record + at);
         term->offset = (uint32_t)at;
@@ -608,6 +610,22 @@ static bool index_is_left_out(const struct directory_index_query *q,
              1U));
 }
 
+static const char *index_next_text(const char *text)
+{
+    return text + strlen(text) + 1;
+}
+
+static uint64_t index_rank(const struct directory_index_query *q,
+                           const struct index_record *record)
+{
+    const struct directory_index_facts facts = {
+        .address = record->address,
+        .ldap_directory = index_next_text(index_next_text(record->address)),
+        .flags = record->flags,
+        .login = record->login};
+    return q->rank(&facts, q->arg);
+}
+
 static void index_consider(struct index_search *s, size_t clause, struct index_record *record)
 {
     const struct directory_index_query *q = s->query;
@@ -631,8 +649,10 @@ static void index_consider(struct index_search *s, size_t clause, struct index_r
         hit.rank = 2 * clause;
     if (q->order == DIRECTORY_INDEX_BY_LAST_SEEN)
         hit.rank = index_last_seen(s, record);
+    if (q->order == DIRECTORY_INDEX_BY_RANK)
+        hit.rank = index_rank(q, record);
     if (q->order == DIRECTORY_INDEX_BY_NAME) {
-        const char *name = record->address + strlen(record->address) + 1;
+        const char *name = index_next_text(record->address);
         hit.term = name[0] ? name : record->address;
     }
     if (q->order == DIRECTORY_INDEX_BY_TERM)

@@ -25,6 +25,7 @@ enum directory_index_flag {
     DIRECTORY_INDEX_REMOTE = 1 << 3,
     DIRECTORY_INDEX_NEEDS_LOGIN = 1 << 4, /* the user's peer has uds.require_authentication */
     DIRECTORY_INDEX_NO_SIP_PASSWORD = 1 << 5, /* the index sets it, for local users */
+    DIRECTORY_INDEX_ORDINARY = 1 << 6, /* a local user without a role or a second factor */
 };
 
 struct directory_index_user {
@@ -74,6 +75,14 @@ enum directory_index_order {
     DIRECTORY_INDEX_BY_TERM,   /* then by the term that meets the first condition, and so on */
     DIRECTORY_INDEX_BY_NAME,   /* directory_user_full_name(); without one, the address */
     DIRECTORY_INDEX_BY_LAST_SEEN, /* users with a session come last */
+    DIRECTORY_INDEX_BY_RANK,      /* the query's rank(), then by address */
+};
+
+/* What the index knows of a local user, valid during a call of rank(). */
+struct directory_index_facts {
+    const char *address, *ldap_directory;
+    unsigned flags;
+    struct directory_login_facts login;
 };
 
 /* Finds the users who meet any clause that has conditions. A query that includes users of peers
@@ -90,6 +99,9 @@ struct directory_index_query {
         lacks_verifiers; /* SCRAM_VERIFIER_BIT()s: only users with a password but not these */
     struct directory_login_policy policy; /* for the states */
     enum directory_index_order order;
+    /* For that order. It is called once for each match, and must not use the index. */
+    uint64_t (*rank)(const struct directory_index_facts *user, void *arg);
+    void *arg;
     bool is_descending;
     uint64_t start;
     size_t max;

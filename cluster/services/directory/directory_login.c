@@ -30,7 +30,7 @@ struct directory_login_facts directory_login_facts(const Admin__EndUser *entry,
                                 (entry->user_principal_name[0] ? FIELD_UPN : 0))};
 }
 
-static uint8_t login_field_bit(const char *user_field)
+uint8_t directory_login_field_bit(const char *user_field)
 {
     if (strcmp(user_field, "mail") == 0)
         return FIELD_MAIL;
@@ -63,7 +63,7 @@ struct directory_login_policy directory_login_policy(const struct services_conte
     cluster_settings_get(&settings, view);
     if (settings.oauth_enabled && sso->provider[0] &&
         OBJECT_READ(view, kinds_sso_provider, span_text(sso->provider), &arena, &provider) == 1)
-        policy.sso_field = login_field_bit(provider->user_field);
+        policy.sso_field = directory_login_field_bit(provider->user_field);
     return policy;
 }
 

@@ -41,6 +41,8 @@ struct directory_login {
 
 struct directory_login_facts directory_login_facts(const Admin__EndUser *entry,
                                                    const Store__UserRow *account);
+/* The bit in sso_fields for a provider's user_field. */
+uint8_t directory_login_field_bit(const char *user_field);
 struct directory_login_policy directory_login_policy(const struct services_context *services);
 
 /* The one decision behind the user list, its filters and a user's page. */

@@ -124,8 +124,8 @@ static const char *search_take(struct directory_index_query *query,
     return NULL;
 }
 
-void directory_search_rpc_find(struct rpc_call *call, const Admin__ListUsersRequest *request,
-                               directory_search_rpc_fn found)
+void directory_search_rpc_run(struct rpc_call *call, const struct directory_index_query *query,
+                              directory_search_rpc_fn found)
 {
     const struct services_context *services = services_context_of(call);
     const struct statedb_view *view = replica_view(services->replica);
@@ -137,24 +137,33 @@ void directory_search_rpc_find(struct rpc_call *call, const Admin__ListUsersRequ
                 .home = services->loop},
         .call = call,
         .view = view,
-        .query = {.policy = directory_login_policy(services_context_of(call))},
+        .query = *query,
         .found = found};
-    const char *wrong = search_take(&s->query, request);
+    if (directory_index_submit(s->view, &s->job, span_text(call->caller.name)) < 0)
+        rpc_call_fail(call, RPC_STATUS_RESOURCE_EXHAUSTED, "try again in a moment",
+                      "too many searches are waiting");
+}
+
+void directory_search_rpc_find(struct rpc_call *call, const Admin__ListUsersRequest *request,
+                               directory_search_rpc_fn found)
+{
+    struct directory_index_query query = {
+        .policy = directory_login_policy(services_context_of(call))};
+
+    const char *wrong = search_take(&query, request);
     if (wrong) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL, "%s", wrong);
         return;
     }
     if (request->search[0])
-        directory_terms_want_text(s->query.clauses, span_text(request->search), &call->arena);
+        directory_terms_want_text(query.clauses, span_text(request->search), &call->arena);
     else
-        directory_terms_want_all(s->query.clauses, &call->arena);
+        directory_terms_want_all(query.clauses, &call->arena);
     for (size_t i = 0; request->prefix[0] && i < DIRECTORY_TERMS_TEXT_CLAUSES; i++)
-        if (s->query.clauses[i].first)
-            directory_terms_want_value(&s->query.clauses[i], DIRECTORY_TERMS_ADDRESS,
+        if (query.clauses[i].first)
+            directory_terms_want_value(&query.clauses[i], DIRECTORY_TERMS_ADDRESS,
                                        span_text(request->prefix), false, &call->arena);
-    if (directory_index_submit(s->view, &s->job, span_text(call->caller.name)) < 0)
-        rpc_call_fail(call, RPC_STATUS_RESOURCE_EXHAUSTED, "try again in a moment",
-                      "too many searches are waiting");
+    directory_search_rpc_run(call, &query, found);
 }
 
 static void search_entries_found(struct rpc_call *call,

@@ -20,5 +20,9 @@ typedef void (*directory_search_rpc_fn)(struct rpc_call *call,
 void directory_search_rpc_find(struct rpc_call *call, const Admin__ListUsersRequest *request,
                                directory_search_rpc_fn found);
 
+/* The same for a query. */
+void directory_search_rpc_run(struct rpc_call *call, const struct directory_index_query *query,
+                              directory_search_rpc_fn found);
+
 /* Serves EndUserService/List with a search text. */
 void directory_search_rpc_entries(struct rpc_call *call);

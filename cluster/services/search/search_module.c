@@ -8,6 +8,7 @@
 #include "base/util/container_of.h"
 #include "base/util/mem.h"
 #include "cluster/services/core/services_context.h"
+#include "cluster/services/directory/directory_factor.h"
 #include "cluster/services/directory/directory_index.h"
 #include "cluster/services/directory/directory_profile.h"
 #include "cluster/services/peering/peer_user.h"
@@ -64,8 +65,10 @@ static int search_read(const struct statedb_view *view, struct span address,
         return 0;
     *ret_user = (struct directory_index_user){
         .person = search_copy_person(account->person, arena),
-        .flags = (account->is_disabled ? DIRECTORY_INDEX_DISABLED : DIRECTORY_INDEX_ENABLED) |
-                 (account->is_im_disabled ? DIRECTORY_INDEX_NO_IM : 0U)};
+        .flags =
+            (account->is_disabled ? DIRECTORY_INDEX_DISABLED : DIRECTORY_INDEX_ENABLED) |
+            (account->is_im_disabled ? DIRECTORY_INDEX_NO_IM : 0U) |
+            (account->role[0] || directory_factor_of(account) ? 0U : DIRECTORY_INDEX_ORDINARY)};
     rc = directory_user_of_account(view, address, account, arena, &ret_user->entry);
     if (rc == 1) {
         ret_user->login = directory_login_facts(ret_user->entry, account);

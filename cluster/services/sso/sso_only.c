@@ -2,16 +2,16 @@
 #include "cluster/services/sso/sso_only.h"
 
 #include "base/util/cleanup.h"
+#include "base/util/hashmap.h"
 #include "base/util/utf8.h"
 #include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/core/services_context.h"
+#include "cluster/services/directory/directory_index.h"
 #include "cluster/services/directory/directory_user.h"
 #include "cluster/services/ldap/ldap_auth.h"
 #include "cluster/services/sso/sso_site.h"
-#include "proto/auth/verifier_record.h"
 #include "proto/rpc/object/kinds_telephony.h"
 #include "proto/rpc/rpc_message.h"
-#include "replication/read/read.h"
 
 enum { LOCKOUTS_MAX = 1000 };
 
@@ -52,10 +52,12 @@ bool sso_only_refuses(const Admin__SingleSignOn *sso, const char *address, bool 
 struct lockout_scan {
     const struct statedb_view *view;
     const Admin__SingleSignOn *sso;
-    const Admin__IdentityProvider *provider; /* NULL: none logs users in to clients */
-    bool has_telephony;                      /* whose tokens may come from single sign-on */
+    uint8_t sso_field;    /* as in directory_login_policy */
+    bool has_telephony;   /* whose tokens may come from single sign-on */
+    struct hashmap binds; /* a bool for each LDAP directory: whether it checks passwords */
+    struct arena *arena;
     uint64_t counts[LOCKOUT_NOTHING];
-    char **users[LOCKOUT_NOTHING]; /* the first LOCKOUTS_MAX of each */
+    struct strbuf firsts[LOCKOUT_NOTHING]; /* the lowest address of each */
 };
 
 bool sso_only_is_matched(const Admin__IdentityProvider *provider, const Admin__EndUser *user)
@@ -68,46 +70,77 @@ bool sso_only_is_matched(const Admin__IdentityProvider *provider, const Admin__E
            user->user_principal_name[0];
 }
 
-static enum lockout_loss lockout_loss_of(const struct lockout_scan *scan,
-                                         const Admin__EndUser *user)
+static bool lockout_has_bind(struct lockout_scan *scan, const char *directory)
 {
-    READ_OWNED Store__UserRow *account = NULL;
+    bool *has_bind = hashmap_find(&scan->binds, span_text(directory));
 
-    if (user->disabled || lockout_is_recovery_user(scan->sso, user->address) ||
-        read_user(scan->view, span_text(user->address), &account) != 1 || account->is_disabled)
+    if (!has_bind) {
+        has_bind = arena_zeroed(scan->arena, sizeof(*has_bind));
+        *has_bind = ldap_auth_is_enabled(scan->view, directory);
+        (void)hashmap_set(&scan->binds, span_text(directory), has_bind);
+    }
+    return *has_bind;
+}
+
+static enum lockout_loss lockout_loss_of(struct lockout_scan *scan,
+                                         const struct directory_index_facts *user)
+{
+    if (lockout_is_recovery_user(scan->sso, user->address))
         return LOCKOUT_NOTHING;
     const bool has_password =
-        verifier_record_kinds(account->verifiers, account->n_verifiers) != 0 ||
-        (user->ldap_directory[0] && ldap_auth_is_enabled(scan->view, user->ldap_directory));
-    if (has_password && !scan->has_telephony &&
-        !(scan->provider && sso_only_is_matched(scan->provider, user)))
+        user->login.verifier_kinds ||
+        (user->ldap_directory[0] && lockout_has_bind(scan, user->ldap_directory));
+    if (has_password && !scan->has_telephony && !(user->login.sso_fields & scan->sso_field))
         return LOCKOUT_EVERYTHING;
-    if (has_password && account->role[0] && !(scan->sso->provider[0] && scan->sso->console))
+    if (has_password && user->login.role != RPC_ROLE_UNSET &&
+        !(scan->sso->provider[0] && scan->sso->console))
         return LOCKOUT_CONSOLE;
-    if (user->has_sip_password && !scan->sso->sip_passwords)
+    if (!(user->flags & DIRECTORY_INDEX_NO_SIP_PASSWORD) && !scan->sso->sip_passwords)
         return LOCKOUT_SIP_PASSWORD;
     return has_password ? LOCKOUT_PASSWORD : LOCKOUT_NOTHING;
 }
 
-static int lockout_scan_users(struct lockout_scan *scan, struct arena *arena)
+static uint64_t lockout_count(const struct directory_index_facts *user, void *arg)
 {
+    struct lockout_scan *scan = arg;
+    const enum lockout_loss loss = lockout_loss_of(scan, user);
+
+    if (loss != LOCKOUT_NOTHING &&
+        (scan->counts[loss]++ == 0 || strcmp(user->address, scan->firsts[loss].data) < 0)) {
+        strbuf_clear(&scan->firsts[loss]);
+        strbuf_add_text(&scan->firsts[loss], user->address);
+    }
+    return loss;
+}
+
+/* Finds the first users in the order of their losses. */
+static int lockout_scan_users(struct lockout_scan *scan,
+                              struct directory_index_result *ret_found)
+{
+    struct directory_index_query query = {.without =
+                                              DIRECTORY_INDEX_REMOTE | DIRECTORY_INDEX_DISABLED,
+                                          .order = DIRECTORY_INDEX_BY_RANK,
+                                          .rank = lockout_count,
+                                          .arg = scan,
+                                          .max = LOCKOUTS_MAX};
+    const Admin__IdentityProvider *provider = NULL;
     struct cluster_settings settings;
-    int rc = 0;
 
     cluster_settings_get(&settings, scan->view);
-    if (settings.oauth_enabled && scan->sso->provider[0])
-        (void)OBJECT_READ(scan->view, kinds_sso_provider, span_text(scan->sso->provider), arena,
-                          &scan->provider);
+    if (settings.oauth_enabled && scan->sso->provider[0] &&
+        OBJECT_READ(scan->view, kinds_sso_provider, span_text(scan->sso->provider), scan->arena,
+                    &provider) == 1)
+        scan->sso_field = directory_login_field_bit(provider->user_field);
     scan->has_telephony = object_store_any(scan->view, &kinds_telephony_cluster) == 1;
+    directory_terms_want_all(query.clauses, scan->arena);
+    return directory_index_search(scan->view, &query, scan->arena, ret_found);
+}
+
+static void lockout_scan_done(struct lockout_scan *scan)
+{
+    hashmap_done(&scan->binds);
     for (size_t i = 0; i < LOCKOUT_NOTHING; i++)
-        scan->users[i] = arena_zeroed(arena, LOCKOUTS_MAX * sizeof(char *));
-    DIRECTORY_USER_EACH (user, scan->view, SPAN(""), &rc) {
-        const enum lockout_loss loss = lockout_loss_of(scan, user);
-        if (loss != LOCKOUT_NOTHING && scan->counts[loss]++ < LOCKOUTS_MAX)
-            scan->users[loss][scan->counts[loss] - 1] =
-                arena_text(arena, span_text(user->address));
-    }
-    return rc;
+        strbuf_done(&scan->firsts[i]);
 }
 
 /* NULL after a store error. */
@@ -115,24 +148,26 @@ static Admin__Lockouts *lockout_list(const struct statedb_view *view,
                                      const Admin__SingleSignOn *sso, struct arena *arena)
 {
     CLEANUP(strbuf_done) struct strbuf summary = {0};
-    struct lockout_scan scan = {.view = view, .sso = sso};
+    CLEANUP(lockout_scan_done)
+    struct lockout_scan scan = {.view = view, .sso = sso, .arena = arena};
     Admin__Lockouts *list = RPC_MESSAGE_NEW(arena, admin__lockouts);
+    struct directory_index_result found;
 
-    if (lockout_scan_users(&scan, arena) < 0)
+    if (lockout_scan_users(&scan, &found) < 0)
         return NULL;
     list->users = arena_zeroed(arena, LOCKOUTS_MAX * sizeof(void *));
     for (size_t i = 0; i < LOCKOUT_NOTHING; i++) {
         const uint64_t count = scan.counts[i];
         list->total += count;
         if (count)
-            strbuf_printf(&summary, "%s%.40s", summary.size ? "; " : "", scan.users[i][0]);
+            strbuf_printf(&summary, "%s%.40s", summary.size ? "; " : "", scan.firsts[i].data);
         if (count > 1)
             strbuf_printf(&summary, " and %llu more", (unsigned long long)count - 1);
         if (count)
             strbuf_printf(&summary, " would lose %s", lockout_losses[i].text);
-        for (size_t k = 0; k < count && list->n_users < LOCKOUTS_MAX; k++) {
+        for (size_t k = 0; k < count && list->n_users < found.count; k++) {
             Admin__Lockout *row = RPC_MESSAGE_NEW(arena, admin__lockout);
-            row->user = scan.users[i][k];
+            row->user = arena_text(arena, found.addresses[list->n_users]);
             row->loses = UNCONST(lockout_losses[i].code);
             list->users[list->n_users++] = row;
         }

@@ -118,6 +118,19 @@ def a_code_works_once_in_the_cluster():
 
 
 @case
+def the_list_has_those_with_a_role_or_a_factor():
+    node().add_users("list0")
+    for name in ("list1", "list2", "list3"):
+        add(name, "viewer")
+    reset("list2")
+    for name in ("list2", "list3"):
+        node().ctl("user", "role", name, "none", "--yes")
+    users = [row["user"] for row in ctl_json(node(), "totp", "list")["secondFactors"]]
+    listed = [user for user in users if user.startswith("list")]
+    expect(listed == [f"list1@{DOMAIN}", f"list2@{DOMAIN}"], users)
+
+
+@case
 def wrong_codes_are_throttled():
     add("ben")
     factor = reset("ben")

@@ -88,6 +88,7 @@ def a_wrong_retention_is_undone():
         node.ctl("team", "join", "interns", "bob")
         warning = node.ctl("archive", "keep", 1, "@interns", "--yes").stderr
         expect("3 messages in 1 archive" in warning and seen(node) == (0, 0, 3), warning)
+        expect("3 messages in 1 archive" in node.ctl("deleted", "list").stdout, "not listed")
 
 
 @case
