@@ -138,7 +138,7 @@ class Company:
         print(f"# filling the company of {self.size:,} users", flush=True)
         import_with_rosters(self.node, self.size, GROUP)
         self.node.add_users(*USERS)
-        for part in itertools.batched(range(self.size), 1000, strict=False):
+        for part in itertools.batched(range(self.size), 500, strict=False):
             rows = (
                 (
                     f"u{n}",
