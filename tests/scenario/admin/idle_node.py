@@ -17,7 +17,7 @@ BEATS = 4
 # Every loop wakes for the watchdog's beat, and the spool's loop for nothing else. A worker also
 # looks for orphans at every other beat. The admin loop samples the metrics, the capacity and the
 # uploads. With a poll of each feature, these would be 11, 3, 2 and 17.
-MOST_PER_BEAT = {"worker0": 2, "calendar": 1.25, "pws": 1.25, "admin": 7}
+MOST_PER_BEAT = {"worker0": 2, "calendar": 1.25, "pws": 1.25, "admin": 5}
 
 
 def per_beat(node: Server) -> dict[str, float]:

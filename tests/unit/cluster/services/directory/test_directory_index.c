@@ -30,6 +30,7 @@ static int source_read(const struct statedb_view *view, struct span address,
         ret_user->entry->last_name = store_text(&store, "김");
         ret_user->entry->first_name = store_text(&store, "민수");
         ret_user->entry->middle_name = store_text(&store, "Alan Albert");
+        ret_user->entry->ldap_directory = store_text(&store, "corp");
         ret_user->entry->home_number = store_text(&store, "(408) 555-0100");
     } else if (rc == 1 && span_is(address, STORE_CAROL) &&
                read_node_has_level(view, COMMAND_LEVEL)) { /* a read whose error is dropped */
@@ -290,11 +291,38 @@ static void users_who_share_a_name_are_namesakes(void **state)
     assert_string_equal(namesakes(""), "");
 }
 
+static uint64_t rank_synced_first(const struct directory_index_facts *user, void *arg)
+{
+    ++*(size_t *)arg;
+    assert_string_equal(user->ldap_directory,
+                        strcmp(user->address, STORE_BOB) == 0 ? "corp" : "");
+    return user->ldap_directory[0] ? 0 : 1;
+}
+
+static void a_rank_sees_each_user_once_and_sorts_them(void **state)
+{
+    size_t count = 0;
+    struct directory_index_query query = {
+        .order = DIRECTORY_INDEX_BY_RANK, .rank = rank_synced_first, .arg = &count, .max = 2};
+    struct directory_index_result result;
+    (void)state;
+
+    directory_terms_want_all(query.clauses, &store.arena);
+    assert_int_equal(directory_index_search(store_view(&store), &query, &store.arena, &result),
+                     0);
+    assert_int_equal(count, result.total);
+    assert_int_equal(result.count, 2);
+    assert_true(span_is(result.addresses[0], STORE_BOB));
+    assert_true(span_is(result.addresses[1], STORE_ALICE));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(searches_match_names_and_numbers, setup, teardown),
         cmocka_unit_test_setup_teardown(names_are_found_however_they_are_typed, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(a_rank_sees_each_user_once_and_sorts_them, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(pages_keep_the_order, setup, teardown),
         cmocka_unit_test_setup_teardown(the_order_by_last_seen_follows_the_sessions, setup,
