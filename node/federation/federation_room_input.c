@@ -5,6 +5,7 @@
 
 #include "base/sys/monoclock.h"
 #include "node/im/core/im.h"
+#include "node/xmpp/muc/muc_earlier.h"
 #include "proto/xmpp/core/xmpp_ns.h"
 #include "proto/xmpp/im/message_class.h"
 #include "proto/xmpp/muc/muc_message.h"
@@ -133,12 +134,27 @@ static void remote_occupant_send(const struct federation_input *in, Peering__Sta
     remote_occupant_submit(in, &request, PEERING__ROOM_REQUEST__KIND__MESSAGE);
 }
 
+/* Returns false if it has refused the message. The room refuses all but its occupants. */
+static bool remote_occupant_admit(const struct federation_input *in)
+{
+    const struct muc_earlier_refusal refusal = muc_earlier_check(
+        &(struct muc_earlier_post){in->context->view, in->arena, address_bare(&in->to),
+                                   address_bare(&in->from), in->stanza.node});
+
+    if (!refusal.text || !remote_occupant_nick(in).size)
+        return true;
+    federation_input_explain(in, refusal.condition, refusal.text);
+    return false;
+}
+
 static void remote_occupant_post(const struct federation_input *in, bool is_subject)
 {
     Store__RoomMessage about = STORE__ROOM_MESSAGE__INIT;
     struct stanza like_chat = in->stanza;
     struct message_class class;
 
+    if (!remote_occupant_admit(in))
+        return;
     like_chat.type = STANZA_CHAT;
     message_class_of(&like_chat, &class);
     class.kind = message_class_stored(

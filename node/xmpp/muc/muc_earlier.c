@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/xmpp/muc/muc_earlier.h"
 
+#include "base/sys/failed_read.h"
 #include "base/util/cleanup.h"
 #include "base/util/decimal.h"
 #include "base/util/strbuf.h"
 #include "base/util/utf8.h"
-#include "node/xmpp/core/xmpp_session_state.h"
+#include "proto/auth/address.h"
 #include "proto/xmpp/core/xmpp_ns.h"
 #include "replication/read/read_archive.h"
 #include "replication/read/read_room.h"
@@ -39,9 +40,9 @@ static void muc_blank(struct arena *arena, struct xml_node *body, const struct x
 
 /* Clients add a reply's quotation by themselves. Those who may read the original find it by its
  * ID. */
-static void muc_blank_quotation(const struct xmpp_iq *in, uint64_t admission)
+static void muc_blank_quotation(const struct muc_earlier_post *post, uint64_t admission)
 {
-    const struct xml_node *message = in->stanza->node;
+    const struct xml_node *message = post->message;
     const struct xml_node *reply = xml_node_child(message, "reply", MUC_NS_REPLY);
     const struct xml_node *n = xml_node_child(message, "fallback", MUC_NS_FALLBACK);
     uint64_t original = 0;
@@ -54,7 +55,7 @@ static void muc_blank_quotation(const struct xmpp_iq *in, uint64_t admission)
         return;
     (void)decimal_u64(xml_node_attr(reply, "id"), &original);
     if (original < admission)
-        muc_blank(in->arena, body, range);
+        muc_blank(post->arena, body, range);
 }
 
 struct muc_corrected {
@@ -75,45 +76,39 @@ static bool muc_find_corrected(const struct read_archive_row *row, void *arg)
 
 /* A correction has the whole text again (XEP-0308). An original that is not among the latest
  * messages counts as earlier, and a mirror has only those. */
-static bool muc_corrects_earlier(const struct xmpp_iq *in, const Store__RoomRow *room,
-                                 struct span id)
+static bool muc_corrects_earlier(const struct muc_earlier_post *post,
+                                 const Store__RoomRow *room, struct span id)
 {
     const struct read_archive_query latest = {
         .with = SPAN_NONE, .max = MUC_CORRECTED_LOOKS_MAX, .is_backwards = true};
-    struct muc_corrected c = {in->requester, id, 0};
+    struct muc_corrected c = {post->sender, id, 0};
     bool is_complete = false;
 
-    if (read_archive(xmpp_iq_view(in), address_bare(&in->to), &latest, muc_find_corrected, &c,
-                     &is_complete) < 0)
+    if (read_archive(post->view, post->room, &latest, muc_find_corrected, &c, &is_complete) < 0)
         return true;
     if (c.index)
         return c.index < read_room_admission_index(room);
     return !is_complete || (room->host_peer && !room->config->is_passing);
 }
 
-bool muc_earlier_admit(const struct xmpp_iq *in)
+struct muc_earlier_refusal muc_earlier_check(const struct muc_earlier_post *post)
 {
-    const struct xml_node *message = in->stanza->node;
-    const struct xml_node *replace = xml_node_child(message, "replace", XMPP_NS_CORRECT);
+    const struct xml_node *replace = xml_node_child(post->message, "replace", XMPP_NS_CORRECT);
     const struct span id = replace ? xml_node_attr(replace, "id") : SPAN_NONE;
+    const struct muc_earlier_refusal none = {};
     READ_OWNED Store__RoomRow *room = NULL;
 
-    if (!id.size && !xml_node_child(message, "reply", MUC_NS_REPLY))
-        return true;
-    const int rc = read_room(xmpp_iq_view(in), address_bare(&in->to), &room);
-    if (rc < 0) {
-        xmpp_iq_fail(in, STANZA_ERROR_INTERNAL_SERVER_ERROR);
-        return false;
-    }
+    if (!id.size && !xml_node_child(post->message, "reply", MUC_NS_REPLY))
+        return none;
+    if (read_room(post->view, post->room, &room) < 0)
+        return (struct muc_earlier_refusal){STANZA_ERROR_INTERNAL_SERVER_ERROR,
+                                            FAILED_READ_TEXT};
     if (!room || read_room_admission_index(room) == 0)
-        return true;
-    muc_blank_quotation(in, read_room_admission_index(room));
-    if (!id.size || !muc_corrects_earlier(in, room, id))
-        return true;
-    xmpp_iq_write(in,
-                  stanza_error_reply(in->arena, in->stanza, STANZA_ERROR_POLICY_VIOLATION,
-                                     "Somebody has joined who may not read this message, so "
-                                     "it cannot be edited."));
-    session_handled(in->xmpp->session, in->n);
-    return false;
+        return none;
+    muc_blank_quotation(post, read_room_admission_index(room));
+    if (!id.size || !muc_corrects_earlier(post, room, id))
+        return none;
+    return (struct muc_earlier_refusal){
+        STANZA_ERROR_POLICY_VIOLATION,
+        "Somebody has joined who may not read this message, so it cannot be edited."};
 }

@@ -178,13 +178,27 @@ static void muc_send(struct xmpp_iq *in, struct packet fields, bool is_state)
     packet_unref(p);
 }
 
+/* Returns false if it has refused the message. */
+static bool muc_admit_post(const struct xmpp_iq *in)
+{
+    const struct muc_earlier_refusal refusal = muc_earlier_check(&(struct muc_earlier_post){
+        xmpp_iq_view(in), in->arena, address_bare(&in->to), in->requester, in->stanza->node});
+
+    if (!refusal.text)
+        return true;
+    xmpp_iq_write(in,
+                  stanza_error_reply(in->arena, in->stanza, refusal.condition, refusal.text));
+    session_handled(in->xmpp->session, in->n);
+    return false;
+}
+
 /* Sends the client's message to the room, or privately to one occupant. */
 static void muc_post(struct xmpp_iq *in, enum packet_kind kind, bool is_subject)
 {
     CLEANUP(strbuf_done) struct strbuf body = {0};
     struct message_class class;
 
-    if (kind == PACKET_GROUPCHAT && !muc_earlier_admit(in))
+    if (kind == PACKET_GROUPCHAT && !muc_admit_post(in))
         return;
     message_class_of(in->stanza, &class);
     muc_body(in, &body);

@@ -21,15 +21,18 @@ from cases import case, expect, wait_for
 from compliance.wall_people import Person, log_in
 from messages import archive_query, inbox, uploads
 from people import bare, chat, condition, line, sync
+from peering.federated import Presenced, dns_of, records
 from peering.peers import add_peer, back_up, wait_drained, wait_state
 from server import DOMAIN, Cluster, Server
 from sip import agent as sip
 from telephony import epas
 from telephony.provisioning import ctl_json, login_of, uds_url, web_session
 from users.scim_client import Scim
+from web import guest_link
 from wire import CLIENT, SASL, SM, STANZAS, Wire, show
 
 MARKER, PREFIX = "wyvern", "zqx"
+OTHER_DOMAIN = "partner.test"
 GUEST_NS, NICK = "urn:presenced:guest:0", "Kim (guest)"
 PINS, PUBSUB = "urn:presenced:pins:0", "http://jabber.org/protocol/pubsub"
 DISCO, MUC = "http://jabber.org/protocol/disco", occupant.MUC
@@ -361,6 +364,38 @@ def a_guest_talks_and_shares_files():
         post(site.ann, site.room, MARKER)
         guest.drain(0.2)
         expect(not guest.has_text(MARKER))
+
+
+@case
+def an_occupant_at_another_server_repeats_nothing_earlier():
+    with contextlib.ExitStack() as stack:
+        other = stack.enter_context(contextlib.closing(Presenced(OTHER_DOMAIN, name="other")))
+        node = stack.enter_context(contextlib.closing(Presenced(pki=other.pki)))
+        node.start().add_users("ann")
+        other.start().add_users("eve")
+        dns = dns_of(stack, records(node), records(other))
+        for server in (node, other):
+            server.federate(dns)
+        guest_link.allow(node)
+        ann, eve = log_in(node, "ann"), Person(other, True, OTHER_DOMAIN)
+        eve.login("eve")
+        eve.bind()
+        room = occupant.create(ann, "Ann", persistentroom="1", membersonly="1")
+        occupant.administrate(ann, room, f"jid='eve@{OTHER_DOMAIN}' affiliation='member'")
+        occupant.entered(eve, room, "Eve")
+        number, original = post(eve, room, MARKER)
+        account, guest = guests.admit(node, room, "ann", "Kim"), Person(node, True)
+        guest.login(account.address.partition("@")[0], account.password)
+        guest.bind()
+        occupant.entered(guest, room, NICK)
+
+        edit = "<replace xmlns='urn:xmpp:message-correct:0' id='{}'/>"
+        refused = eve.error_of(occupant.say(eve, room, f"{MARKER}s", edit.format(number)))
+        expect(refused[0] == "policy-violation", refused)
+        occupant.say(eve, room, f"{MARKER} agreed", reply_to(original, MARKER))
+        post(eve, room, "Hello", edit.format(post(eve, room, "Hallo")[0]))
+        guest.wait("the later messages", lambda: all(map(guest.has_text, ("agreed", "Hello"))))
+        expect_nothing_learnt(guest)
 
 
 @case

@@ -106,6 +106,8 @@ def talk(owner: Page, guest: Page, address: str) -> None:
     owner.write("welcome")
     owner.keys("Enter")
     guest.see("article.is-mention", "welcome")
+    chat.say(owner, "@Kim, also for you")
+    guest.see("article.is-mention", "also for")
     chat.say(owner, "any news?")
     chat.act_on(guest, "any news?", "Reply")
     chat.say(guest, "thanks")
