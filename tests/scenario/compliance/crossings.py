@@ -196,7 +196,8 @@ def replies_and_corrections_repeat_nothing_from_before_the_admission():
         late, late_number = write("open")
         reply(early_number, "secret €", "agreed")
         reply(late_number, "open", "also agreed")
-        expect(trader.error_of(correct(early, "secret $")) == REFUSED)
+        why = "Somebody has joined who may not read this message, so it cannot be edited."
+        expect(trader.error_of(correct(early, "secret $")) == ("policy-violation", why))
         correct(late, "opened")
         occupant.hear(analyst, room, "opened")
         wanted = ["open", "> …       \nagreed", "> open\nalso agreed", "opened"]
