@@ -6,6 +6,7 @@
 #include "base/util/cleanup.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/directory/directory_factor.h"
+#include "cluster/services/directory/directory_index.h"
 #include "cluster/services/directory/directory_user.h"
 #include "cluster/services/grant/grant_credential.h"
 #include "cluster/services/ldap/ldap_auth.h"
@@ -158,23 +159,43 @@ static void lockout_judge_caller(const struct lockout *l)
 
 /* ---- The administrators ----------------------------------------------------------------- */
 
+/* Finds all enabled users with the role admin, by address. */
+static int lockout_find_admins(const struct lockout *l,
+                               struct directory_index_result *ret_found)
+{
+    struct directory_index_query query = {
+        .without = DIRECTORY_INDEX_REMOTE | DIRECTORY_INDEX_DISABLED | DIRECTORY_INDEX_ORDINARY,
+        .without_roles = ~(1U << RPC_ROLE_ADMIN)};
+
+    directory_terms_want_all(query.clauses, &l->call->arena);
+    int rc = directory_index_search(l->view, &query, &l->call->arena, ret_found);
+    while (rc == 0 && ret_found->total > query.max) {
+        query.max = ret_found->total;
+        rc = directory_index_search(l->view, &query, &l->call->arena, ret_found);
+    }
+    return rc;
+}
+
 static int lockout_judge_admins(const struct lockout *l)
 {
     CLEANUP(strbuf_done) struct strbuf names = {0};
     size_t count = 0, kept_count = 0, usable_count = 0;
-    int rc = 0;
+    struct directory_index_result admins;
+    int rc = lockout_find_admins(l, &admins);
 
-    READ_EACH (read_users, it, l->view, SPAN_NONE, SIZE_MAX, &rc) {
-        if (it.row->is_disabled ||
-            rpc_table_role_parse(span_text(it.row->role)) != RPC_ROLE_ADMIN)
+    for (size_t i = 0; rc >= 0 && i < admins.count; i++) {
+        const struct span user = admins.addresses[i];
+        READ_OWNED Store__UserRow *row = NULL;
+        rc = read_user(l->view, user, &row);
+        if (rc != 1)
             continue;
-        const bool is_kept = !hashmap_find(&l->roles, it.user);
-        if (is_kept && lockout_can_log_in(l, &l->after, it.user, it.row))
+        const bool is_kept = !hashmap_find(&l->roles, user);
+        if (is_kept && lockout_can_log_in(l, &l->after, user, row))
             return 0;
         kept_count += is_kept;
-        usable_count += lockout_can_log_in(l, &l->before, it.user, it.row);
+        usable_count += lockout_can_log_in(l, &l->before, user, row);
         if (count < LOCKOUT_NAMES_MAX)
-            strbuf_printf(&names, "%s%.*s", count ? ", " : "", SPAN_ARG(it.user));
+            strbuf_printf(&names, "%s%.*s", count ? ", " : "", SPAN_ARG(user));
         else if (count == LOCKOUT_NAMES_MAX)
             strbuf_add_text(&names, ", ...");
         count++;

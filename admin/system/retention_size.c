@@ -183,6 +183,11 @@ static void size_add_policy_archives(struct size_count *c)
     READ_EACH (read_account_policies, it, c->view, SPAN_NONE, &rc) {
         READ_OWNED Store__UserRow *user = NULL;
         READ_OWNED Store__RoomRow *room = NULL;
+        struct read_expiry_rule rule;
+        if (!size_goes_on(c, read_expiry_rule(c->view, it.address, &rule)))
+            return;
+        if (read_expiry_days(&rule, 0) == 0 && rule.purged_us == 0)
+            continue;
         int found = read_user(c->view, it.address, &user);
         if (found == 0)
             found = read_room(c->view, it.address, &room);
