@@ -319,7 +319,11 @@ def use_compliance(c: Company) -> None:
     call("Review_Remove", id=second["id"], note="A tip")
     call("Compliance_StartSearch", criteria={"words": RARE_WORD})
     export = call("Compliance_OpenExport", criteria={"words": RARE_WORD})
-    call("Compliance_ReadExport", id=export.get("id"))
+    with c.timed("Compliance_ReadExport"):
+        offset = 0
+        while not export.get("isLast"):
+            offset += len(base64.b64decode(export.get("data", "")))
+            export |= {"data": ""} | c.call("Compliance_ReadExport", id=export["id"], offset=offset)
     with c.timed("Compliance_Search, a word of two letters", "message", MESSAGES_EACH * c.size):
         read_pages(c, "Compliance_Search", criteria={"words": "qx"})
     owner = signed_in(c.node, COLLEAGUE, has_presence=False)
