@@ -123,7 +123,7 @@ static void check_search(const struct directory_remote *r)
         for (size_t k = 0; k < conditions[i].count; k++) {
             draw_text(texts[i][k]);
             conditions[i].probes[k] =
-                (struct directory_terms_probe){1 + draw(7), texts[i][k], draw(2)};
+                (struct directory_terms_probe){1 + draw(7), texts[i][k], draw(2), false};
         }
     }
     scan(&query);

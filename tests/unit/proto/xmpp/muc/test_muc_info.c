@@ -20,9 +20,9 @@ static void describes_a_room(void **state)
     const struct muc_config closed = {
         .is_members_only = true, .is_protected = true, .is_archived = true};
     const struct muc_config open = {.is_public = true, .is_persistent = true};
-    const struct muc_info one = {&closed, SPAN("Heath"), 3,    20, SPAN_NONE, NULL,
-                                 0,       false,         false};
-    const struct muc_info other = {&open, SPAN("r"), 0, 0, SPAN("fire"), NULL, 0, false, false};
+    const struct muc_info one = {
+        .config = &closed, .name = SPAN("Heath"), .occupant_count = 3, .history_max = 20};
+    const struct muc_info other = {.config = &open, .name = SPAN("r"), .subject = SPAN("fire")};
 
     const struct xml_node *query = muc_info_room(&a, &one);
     const struct xml_node *form = dataform_find(query);
