@@ -183,7 +183,7 @@ static void resumption_claimed(struct session_request *r)
         return;
     }
     s->safe_applied = MAX(s->safe_applied, row->safe);
-    s->safe_stored = MAX(s->safe_stored, row->safe);
+    s->safe_stored = s->safe_applied; /* the claim fences a Progress that is still on its way */
     s->awaits_ack = resumption_may_be_abandoned(row);
     resumption_renumber(s, r->h);
     s->resume = r;
