@@ -10,6 +10,8 @@
  * Threads: the admin loop. */
 #pragma once
 
+#include <stdint.h>
+
 struct backup_runner;
 struct services_context;
 
