@@ -12,6 +12,7 @@
 #include "cluster/services/core/services_watch.h"
 #include "cluster/services/grant/grant_credential.h"
 #include "cluster/services/object/object_batch.h"
+#include "cluster/services/object/object_store.h"
 #include "proto/rpc/object/kinds_access.h"
 #include "replication/read/read_removal.h"
 #include "replication/replica.h"

@@ -4,6 +4,7 @@
 #include <ctype.h>
 
 #include "admin/admin_server.h"
+#include "base/event/loop.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "base/util/utc_time.h"
