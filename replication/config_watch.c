@@ -95,7 +95,7 @@ void config_watch_await(struct config_watch *w, struct wheel_timer *timer, uint6
         if (w->timers[i] == timer)
             return;
     if (w->count == w->capacity) {
-        w->capacity = 2 * w->capacity + 1;
+        w->capacity = (2 * w->capacity) + 1;
         w->timers =
             (struct wheel_timer **)mem_resized((void *)w->timers, w->capacity, sizeof(void *));
     }
@@ -105,7 +105,7 @@ void config_watch_await(struct config_watch *w, struct wheel_timer *timer, uint6
 uint64_t config_watch_until_ms(uint64_t due_us)
 {
     const uint64_t now_us = monoclock_wall_us();
-    return due_us > now_us ? (due_us - now_us) / 1000 + 1 : 0;
+    return due_us > now_us ? ((due_us - now_us) / 1000) + 1 : 0;
 }
 
 /* ---- The hub ----------------------------------------------------------------------------- */

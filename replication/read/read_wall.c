@@ -424,14 +424,14 @@ struct read_wall_sides read_wall_sides(const struct statedb_view *view, struct s
 
 /* Guests are in the default domain. Each room decides for itself (read_wall_room.h). */
 static bool wall_confines_guest(const struct statedb_view *view, struct span guest,
-                                struct span other)
+                                struct span party)
 {
     const struct span service = SPAN(READ_ROOM_SERVICE);
 
     if (!read_guest_is(view, guest))
         return false;
-    const struct span own = routing_domain(guest), domain = routing_domain(other);
-    return other.size > 0 && !span_equal(other, own) &&
+    const struct span own = routing_domain(guest), domain = routing_domain(party);
+    return party.size > 0 && !span_equal(party, own) &&
            !(span_has_prefix(domain, service) &&
              span_equal(span_from(domain, service.size), own));
 }

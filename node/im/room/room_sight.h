@@ -20,5 +20,5 @@ struct room_sight room_sight_of(const struct occupancy *at, const Store__FeedRow
 enum { ROOM_SIGHT_COUNT = 16 };
 static inline unsigned room_sight_number(struct room_sight s)
 {
-    return s.is_own + 2U * s.is_address_shown + 4U * s.is_walled + 8U * s.is_guest;
+    return s.is_own + (2U * s.is_address_shown) + (4U * s.is_walled) + (8U * s.is_guest);
 }

@@ -254,12 +254,16 @@ static void guest_accept(const struct xmpp_iq *iq, const struct guest_plan_calle
 static void guest_change(const struct xmpp_iq *iq, const struct guest_plan_caller *caller,
                          const struct guest_stanza *request)
 {
-    const struct guest_plan plan =
-        request->kind == GUEST_STANZA_REVOKE ? guest_plan_revoke(caller, request->text)
-        : request->kind == GUEST_STANZA_END  ? guest_plan_end(caller, request->text)
-        : request->kind == GUEST_STANZA_EXTEND
-            ? guest_plan_extend(caller, request->text, request->until_us)
-            : guest_plan_take_over(caller, request->text, caller->user);
+    struct guest_plan plan;
+
+    if (request->kind == GUEST_STANZA_REVOKE)
+        plan = guest_plan_revoke(caller, request->text);
+    else if (request->kind == GUEST_STANZA_END)
+        plan = guest_plan_end(caller, request->text);
+    else if (request->kind == GUEST_STANZA_EXTEND)
+        plan = guest_plan_extend(caller, request->text, request->until_us);
+    else
+        plan = guest_plan_take_over(caller, request->text, caller->user);
     guest_propose(iq, &plan, NULL);
 }
 

@@ -86,7 +86,7 @@ const char *guest_stanza_parse_form(const struct xml_node *form, uint64_t now_us
     *ret_request =
         (struct guest_stanza){.kind = GUEST_STANZA_CREATE,
                               .text = "",
-                              .until_us = days ? now_us + days * UTC_TIME_DAY_US : 0};
+                              .until_us = days ? now_us + (days * UTC_TIME_DAY_US) : 0};
     return guest_take_text(dataform_value(dataform_field(form, "note"), arena), "note", arena,
                            ret_request);
 }

@@ -55,7 +55,9 @@ static void committed(int rc, const Store__Result *result, void *arg)
 
 static void commit(const Store__Command *command)
 {
-    bool is_done = false;
+    static bool is_done;
+
+    is_done = false;
     commit_send(replica, loop, command, committed, &is_done);
     UNTIL(is_done);
 }

@@ -35,7 +35,10 @@ static void names_are_prepared_or_refused(void **state)
         {"an address", "ann@demo.example", NULL, ERR_INVALID},
         {"markup", "<b>Ann", NULL, ERR_INVALID},
         {"a line break", "Ann\nLee", NULL, ERR_INVALID},
-        {"a bidi override", "Ann\xe2\x80\xae", NULL, ERR_INVALID},
+        {"a bidi override",
+         "\xe2\x80\xae"
+         "Ann\xe2\x80\xac",
+         NULL, ERR_INVALID},
         {"a zero-width space", "A\u200bnn", NULL, ERR_INVALID},
         {"an invisible letter", "Ann\u3164\u3164", NULL, ERR_INVALID},
         {"a variation selector", "Ann\ufe0f", NULL, ERR_INVALID},

@@ -153,7 +153,8 @@ static void searches_agree_with_a_scan(void **state)
 
 static uint64_t count_of(const struct directory_remote *r, uint32_t fields, const char *text)
 {
-    struct directory_terms_condition condition = {.probes = {{fields, text, true}}, .count = 1};
+    struct directory_terms_condition condition = {.probes = {{fields, text, true, false}},
+                                                  .count = 1};
     const struct directory_terms_clause clause = {&condition};
     return directory_remote_search(
         r, &(struct directory_remote_query){.clauses = &clause, .clause_count = 1});

@@ -46,7 +46,7 @@ static const struct request_case {
      true,
      "until",
      {}},
-    {"form", FORM("2"), true, NULL, {GUEST_STANZA_CREATE, "Kim", 5 + 2 * UTC_TIME_DAY_US}},
+    {"form", FORM("2"), true, NULL, {GUEST_STANZA_CREATE, "Kim", 5 + (2 * UTC_TIME_DAY_US)}},
     {"form without days", FORM(""), true, NULL, {GUEST_STANZA_CREATE, "Kim", 0}},
     {"form with no day", FORM("0"), true, "days", {}},
     {"form with words", FORM("two"), true, "days", {}},
