@@ -59,7 +59,7 @@ struct config_watch *config_watch_open(struct replica *replica, struct loop *loo
 {
     struct config_watch *w = mem_zeroed(1, sizeof(*w));
 
-    w->hub = replica_config_hub(replica);
+    w->hub = replica_status_config_hub(replica);
     w->topics = topics;
     w->loop = loop;
     w->pause = (struct wheel_timer){.expired = watch_fire, .arg = w};

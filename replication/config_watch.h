@@ -56,7 +56,7 @@ struct config_watch_hub {
 };
 
 /* The replica's hub. */
-struct config_watch_hub *replica_config_hub(struct replica *r);
+struct config_watch_hub *replica_status_config_hub(struct replica *r);
 
 void config_watch_hub_init(struct config_watch_hub *hub);
 void config_watch_hub_done(struct config_watch_hub *hub);

@@ -41,7 +41,7 @@ void replica_status_measure(struct replica *r)
     status_set_and_notify(r, &r->damage, 2U * damage.is_state_damaged + damage.is_log_damaged);
 }
 
-struct config_watch_hub *replica_config_hub(struct replica *r)
+struct config_watch_hub *replica_status_config_hub(struct replica *r)
 {
     return &r->config_hub;
 }

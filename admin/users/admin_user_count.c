@@ -74,7 +74,7 @@ static void census_continue(struct message *message, void *owner)
     int rc = 0;
     (void)owner;
 
-    READ_EACH (read_guests, it, replica_view(services->replica), census->last, &rc) {
+    READ_EACH (read_guest_all, it, replica_view(services->replica), census->last, &rc) {
         census->counts.guests++;
         if (++seen == CENSUS_STEP) {
             census->last = arena_copy(&census->call->arena, it.address);

@@ -58,15 +58,15 @@ char *read_guest_first_due(const struct statedb_view *view, struct arena *arena)
                : NULL;
 }
 
-struct read_guests read_guests_open(const struct statedb_view *view, struct span after,
-                                    int *ret_rc)
+struct read_guest_all read_guest_all_open(const struct statedb_view *view, struct span after,
+                                          int *ret_rc)
 {
     const struct span from = span_is_none(after) ? SPAN(READ_GUEST_PREFIX) : after;
 
-    return (struct read_guests){.users = read_users_open(view, from, SIZE_MAX, ret_rc)};
+    return (struct read_guest_all){.users = read_users_open(view, from, SIZE_MAX, ret_rc)};
 }
 
-bool read_guests_next(struct read_guests *it)
+bool read_guest_all_next(struct read_guest_all *it)
 {
     while (read_users_next(&it->users) &&
            span_has_prefix(it->users.user, SPAN(READ_GUEST_PREFIX))) {

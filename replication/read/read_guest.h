@@ -45,11 +45,11 @@ uint64_t read_guest_since(const struct statedb_view *view, struct span room, str
 uint64_t read_guest_next_due(const struct statedb_view *view);
 
 /* Guests after an address (SPAN_NONE: from the first), in byte order. */
-struct read_guests {
+struct read_guest_all {
     struct read_users users;
     struct span address;
     const Store__UserRow *row;
 };
-struct read_guests read_guests_open(const struct statedb_view *view, struct span after,
-                                    int *ret_rc);
-bool read_guests_next(struct read_guests *it);
+struct read_guest_all read_guest_all_open(const struct statedb_view *view, struct span after,
+                                          int *ret_rc);
+bool read_guest_all_next(struct read_guest_all *it);

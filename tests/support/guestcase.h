@@ -182,7 +182,7 @@ static inline void assert_room_counts_its_guests(const char *name)
         return;
     READ_EACH (read_room_members, it, store_view(s), span_text(name), NULL)
         count += it.row->guest_since_us != 0;
-    READ_EACH (read_guests, it, store_view(s), SPAN_NONE, NULL)
+    READ_EACH (read_guest_all, it, store_view(s), SPAN_NONE, NULL)
         for (size_t i = 0; i < it.row->guest->n_rooms; i++)
             listed += strcmp(it.row->guest->rooms[i], name) == 0;
     assert_int_equal(room->guest_count, count);

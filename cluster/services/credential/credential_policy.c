@@ -44,7 +44,7 @@ static bool policy_may_be_guest(const struct statedb_view *view,
                                 struct credential_policy_use use)
 {
     if (!use.account && use.place == CREDENTIAL_AT_CHAT)
-        READ_EACH (read_guests, it, view, SPAN_NONE, NULL)
+        READ_EACH (read_guest_all, it, view, SPAN_NONE, NULL)
             return true;
     return false;
 }

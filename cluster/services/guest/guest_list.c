@@ -51,7 +51,7 @@ static int list_find_guests(const struct statedb_view *view,
             if (it.row->guest_since_us)
                 list_add_name(list, it.address);
     } else {
-        READ_EACH (read_guests, it, view, SPAN_NONE, &rc)
+        READ_EACH (read_guest_all, it, view, SPAN_NONE, &rc)
             list_add_name(list, it.address);
     }
     return rc;

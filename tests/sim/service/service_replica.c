@@ -286,7 +286,7 @@ static void tell_all_happens(struct sim_clock_event *event, void *arg)
     (void)commit_watch_notify(&r->listeners, replica_applied(r), NULL);
 }
 
-struct config_watch_hub *replica_config_hub(struct replica *r)
+struct config_watch_hub *replica_status_config_hub(struct replica *r)
 {
     return &r->config_hub;
 }
