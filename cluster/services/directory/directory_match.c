@@ -1,0 +1,241 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/services/directory/directory_match.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/util/mem.h"
+#include "cluster/services/directory/directory_record.h"
+#include "replication/read/read.h"
+#include "replication/read/read_peer.h"
+#include "replication/read/read_wall.h"
+
+struct match_hit {
+    const char *address;
+    const char *term; /* "" unless the order is by term or name */
+    uint64_t rank;
+    bool is_descending;
+    uint64_t peer; /* its place in the list of peers; by term, its ID */
+};
+
+struct match_search {
+    const struct directory_index_query *query;
+    const struct statedb_view *view;
+    struct arena *arena;
+    const Store__PeerListRow *peers; /* if the order is by clause */
+    struct match_hit *hits;
+    size_t count, wanted, capacity;
+    uint64_t total, passed;
+    bool is_walled; /* the reader is on a side of a wall */
+    bool is_cut;    /* hits[wanted - 1] is a bound */
+};
+
+static int match_compare(const void *one, const void *other)
+{
+    const struct match_hit *a = one, *b = other;
+    if (a->is_descending) {
+        a = other;
+        b = one;
+    }
+    if (a->rank != b->rank)
+        return a->rank < b->rank ? -1 : 1;
+    const int order = strcmp(a->term, b->term);
+    if (order == 0 && a->peer != b->peer)
+        return a->peer < b->peer ? -1 : 1;
+    return order ? order : strcmp(a->address, b->address);
+}
+
+/* Keeps the first `wanted` hits in order, so a broad search sorts little. */
+static void match_cut(struct match_search *s)
+{
+    qsort(s->hits, s->count, sizeof(*s->hits), match_compare);
+    s->is_cut = s->count >= s->wanted;
+    if (s->is_cut)
+        s->count = s->wanted;
+}
+
+/* Returns false if the hit is too far down. */
+static bool match_add_hit(struct match_search *s, struct match_hit hit)
+{
+    if (s->wanted == 0 || (s->is_cut && match_compare(&hit, &s->hits[s->wanted - 1]) > 0))
+        return false;
+    s->hits[s->count++] = hit;
+    if (s->count == s->capacity)
+        match_cut(s);
+    return true;
+}
+
+static bool match_is_hidden(const char *address, void *arg)
+{
+    const struct match_search *s = arg;
+    return s->is_walled && read_wall_separates(s->view, s->query->reader, span_text(address));
+}
+
+static bool match_offer_remote(size_t clause, const char *term,
+                               const struct term_segment_user *user, void *arg)
+{
+    struct match_search *s = arg;
+    struct match_hit hit = {.address = user->address, .term = "", .rank = 2 * clause + 1};
+
+    while (s->peers && hit.peer < s->peers->n_ids && s->peers->ids[hit.peer] != user->peer)
+        hit.peer++;
+    if (s->query->order == DIRECTORY_INDEX_BY_TERM) {
+        hit.term = arena_text(s->arena, span_text(term));
+        hit.peer = user->peer;
+    }
+    return match_add_hit(s, hit);
+}
+
+static void match_search_remote(const struct directory_table *table, struct match_search *s)
+{
+    const struct directory_index_query *q = s->query;
+    const struct directory_remote_query query = {
+        .clauses = q->clauses,
+        .clause_count = DIRECTORY_INDEX_CLAUSES_MAX,
+        .has_login = !(q->without & DIRECTORY_INDEX_NEEDS_LOGIN),
+        .is_by_term = q->order == DIRECTORY_INDEX_BY_TERM,
+        .wanted = s->wanted,
+        .offer = match_offer_remote,
+        .is_hidden = s->is_walled ? match_is_hidden : NULL,
+        .arg = s};
+
+    if (!(q->without & DIRECTORY_INDEX_REMOTE))
+        s->total += directory_remote_search(&table->remote, &query);
+}
+
+static uint64_t match_last_seen(const struct match_search *s, struct directory_record *record)
+{
+    READ_OWNED Store__UserRow *account = NULL;
+    int rc = 0;
+
+    if (record->has_last_seen)
+        return record->last_seen_us;
+    if (read_user(s->view, span_text(record->address), &account) != 1)
+        return 0;
+    record->last_seen_us = account->last_seen_us;
+    READ_EACH (read_sessions_of, it, s->view, span_text(record->address), &rc) {
+        record->last_seen_us = UINT64_MAX;
+        break;
+    }
+    record->has_last_seen = rc == 0;
+    return record->last_seen_us;
+}
+
+static bool match_is_left_out(const struct directory_index_query *q,
+                              const struct directory_record *record)
+{
+    const unsigned kinds = record->login.verifier_kinds;
+
+    return (q->without_roles >> record->login.role & 1U) ||
+           (q->lacks_verifiers && (kinds == 0 || !(q->lacks_verifiers & ~kinds))) ||
+           (q->without_states &&
+            (q->without_states >>
+                 directory_login_decide(record->login, record->address, &q->policy).state &
+             1U));
+}
+
+static void match_consider(struct match_search *s, size_t clause,
+                           struct directory_record *record)
+{
+    const struct directory_index_query *q = s->query;
+    const struct term *term = directory_record_meets_all(record, &q->clauses[clause]);
+    struct match_hit hit = {
+        .address = record->address, .term = "", .is_descending = q->is_descending};
+
+    if (!term || match_is_left_out(q, record))
+        return;
+    for (size_t i = 0; i < clause; i++)
+        if (directory_record_meets_all(record, &q->clauses[i]))
+            return;
+    if (match_is_hidden(record->address, s))
+        return;
+    if (span_compare(span_text(record->address), q->after) <= 0) {
+        s->passed++;
+        return;
+    }
+    s->total++;
+    if (q->order == DIRECTORY_INDEX_BY_CLAUSE || q->order == DIRECTORY_INDEX_BY_TERM)
+        hit.rank = 2 * clause;
+    if (q->order == DIRECTORY_INDEX_BY_LAST_SEEN)
+        hit.rank = match_last_seen(s, record);
+    if (q->order == DIRECTORY_INDEX_BY_RANK) {
+        const struct directory_index_facts facts = directory_record_facts(record);
+        hit.rank = q->rank(&facts, q->arg);
+    }
+    if (q->order == DIRECTORY_INDEX_BY_NAME) {
+        const char *name = directory_record_name(record);
+        hit.term = name[0] ? name : record->address;
+    }
+    if (q->order == DIRECTORY_INDEX_BY_TERM)
+        hit.term = term->text;
+    (void)match_add_hit(s, hit);
+}
+
+static const struct directory_terms_condition *
+match_rarest(const struct directory_table *table, const struct directory_terms_clause *clause)
+{
+    const struct directory_terms_condition *rarest = NULL;
+    size_t least = SIZE_MAX;
+
+    for (const struct directory_terms_condition *c = clause->first; c; c = c->next) {
+        size_t size = 0;
+        for (size_t i = 0; i < c->count; i++) {
+            const struct term_table_range range =
+                term_table_find(&table->terms, c->probes[i].text, c->probes[i].is_exact);
+            size += term_table_estimate(&range);
+        }
+        if (size < least && !c->probes[0].is_within) {
+            least = size;
+            rarest = c;
+        }
+    }
+    return rarest;
+}
+
+/* Walks the terms of the rarest condition. A user counts at the term that
+ * directory_record_meets() gives, and thus once. */
+static void match_walk(const struct directory_table *table, struct match_search *s,
+                       size_t clause)
+{
+    const struct directory_terms_condition *c = match_rarest(table, &s->query->clauses[clause]);
+
+    for (size_t i = 0; c && i < c->count; i++) {
+        struct term_table_range range =
+            term_table_find(&table->terms, c->probes[i].text, c->probes[i].is_exact);
+        for (const struct term *term = NULL; (term = term_table_next(&range));) {
+            struct directory_record *record = directory_record_of(term);
+            size_t probe = 0;
+            if (term->fields & c->probes[i].fields && !(record->flags & s->query->without) &&
+                directory_record_meets(record, c, &probe) == term && probe == i)
+                match_consider(s, clause, record);
+        }
+    }
+}
+
+void directory_match_run(const struct directory_table *table, const struct statedb_view *view,
+                         const struct directory_index_query *query, struct arena *arena,
+                         struct directory_index_result *ret_result)
+{
+    const struct read_wall_sides sides = read_wall_sides(view, query->reader);
+    struct match_search s = {
+        .query = query, .view = view, .arena = arena, .is_walled = read_wall_has_side(&sides)};
+
+    if (query->order == DIRECTORY_INDEX_BY_CLAUSE)
+        s.peers = read_peer_ids(view, arena);
+    if (query->start < hashmap_count(&table->records) + directory_remote_count(&table->remote))
+        s.wanted = query->start + query->max;
+    s.capacity = 2 * s.wanted + 1;
+    s.hits = mem_zeroed(s.capacity, sizeof(*s.hits));
+    for (size_t i = 0; i < DIRECTORY_INDEX_CLAUSES_MAX; i++)
+        match_walk(table, &s, i);
+    match_search_remote(table, &s);
+    match_cut(&s);
+    ret_result->total = s.total;
+    ret_result->passed = s.passed;
+    ret_result->count = s.count > query->start ? s.count - query->start : 0;
+    ret_result->addresses = arena_zeroed(arena, (ret_result->count + 1) * sizeof(struct span));
+    for (size_t i = 0; i < ret_result->count; i++)
+        ret_result->addresses[i] =
+            arena_copy(arena, span_text(s.hits[query->start + i].address));
+    free(s.hits);
+}
