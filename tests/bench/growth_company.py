@@ -13,7 +13,7 @@ import shutil
 import time
 from collections.abc import Iterable, Iterator
 from concurrent.futures import ThreadPoolExecutor
-from typing import Any
+from typing import Any, ClassVar
 
 import accounts
 import guests
@@ -55,14 +55,15 @@ def table(columns: str, rows: Iterable[Iterable[str]]) -> dict[str, Any]:
 
 
 class Company:
+    settings: ClassVar = {**SETTINGS, **LIMITS, **guests.SETTINGS}
+
     def __init__(self, stack: contextlib.ExitStack, size: int, keep: pathlib.Path | None) -> None:
         self.stack, self.size, self.round = stack, size - size % GROUP, 0
         self.costs: dict[str, list[float]] = collections.defaultdict(list)
         self.units: dict[str, str] = {}
         self.failures: dict[str, str] = {}
-        settings = {**SETTINGS, **LIMITS, **guests.SETTINGS}
         self.node = stack.enter_context(
-            contextlib.closing(Server(name="east", extra=EXTRA, settings=settings))
+            contextlib.closing(Server(name="east", extra=EXTRA, settings=self.settings))
         )
         data, kept = self.node.folder / "data", keep and keep / str(size)
         if kept and kept.exists():
@@ -135,6 +136,12 @@ class Company:
         return range(self.size // USERS_FOR[kind])
 
     def fill(self) -> None:
+        self.fill_directory()
+        self.fill_compliance()
+        self.fill_messages()
+        self.fill_guests()
+
+    def fill_directory(self) -> None:
         print(f"# filling the company of {self.size:,} users", flush=True)
         import_with_rosters(self.node, self.size, GROUP)
         self.node.add_users(*USERS)
@@ -164,9 +171,6 @@ class Company:
             self.call("Room_Create", room=room, owner=USERS[3] if room == WALLED_ROOM else ME)
         for n in range(20):
             self.call("Roster_Link", user=ME, contact=f"u{n}")
-        self.fill_compliance()
-        self.fill_messages()
-        self.fill_guests()
 
     def fill_compliance(self) -> None:
         self.call("Team_Change", team="traders", joining=["u19"])
