@@ -48,8 +48,8 @@ enum inbound_state { INBOUND_NEW, INBOUND_PROPOSED, INBOUND_DEFERRED, INBOUND_DO
 struct inbound_op {
     struct inbound_op *next;
     struct peering_inbound *stream;
-    Peering__Item *item;                     /* NULL: the end of a frame */
-    struct inbound_frame *frame;             /* set for the end of a frame */
+    Peering__Item *item; /* NULL: the end of a frame */
+    struct inbound_frame *frame;
     char *to_account;                        /* from Frame.addressees, or NULL */
     struct peering_context_relayed *relayed; /* NULL unless it is from another server */
     bool is_valid;
@@ -239,6 +239,11 @@ static bool inbound_start(struct peering_inbound *s, struct inbound_op *op)
         if ((s->deferred[op->slot] && !op->needs_record) ||
             s->proposals == INBOUND_PROPOSALS_MAX)
             return false;
+        /* The corrected message must be in the archive first. */
+        if (op->is_valid && s->busy[op->slot] && peering_rooms_is_correction(op->item))
+            return false;
+        op->is_valid =
+            op->is_valid && peering_rooms_admit(s->context, op->item, &op->frame->arena);
         inbound_spread(s, NULL);
         inbound_propose(s, op);
         return true;
@@ -273,7 +278,7 @@ static void inbound_complete(struct peering_inbound *s)
     }
     if (op->item && op->item->position > s->ack.position)
         s->ack.position = op->item->position;
-    if (!frame)
+    if (op->item)
         return;
     const Peering__Frame *beat = frame->frame;
     const uint64_t now_ms = loop_now_ms(s->context->loop);
@@ -360,7 +365,7 @@ static void inbound_append(struct peering_inbound *s, struct inbound_frame *fram
 {
     struct inbound_op *op = arena_zeroed(&frame->arena, sizeof(*op));
 
-    *op = (struct inbound_op){.stream = s, .item = item, .frame = item ? NULL : frame};
+    *op = (struct inbound_op){.stream = s, .item = item, .frame = frame};
     if (item)
         inbound_prepare(s, op, &frame->arena);
     if (s->first)

@@ -2,7 +2,15 @@
 #include "node/peering/peering_rooms.h"
 
 #include "base/util/cleanup.h"
+#include "base/util/strbuf.h"
 #include "node/im/core/im.h"
+#include "node/im/core/packet.h"
+#include "node/im/remote/remote_peer.h"
+#include "node/peering/peering_item.h"
+#include "node/xmpp/muc/muc_earlier.h"
+#include "proto/auth/address.h"
+#include "proto/xml/xml_writer.h"
+#include "proto/xmpp/core/xmpp_ns.h"
 #include "replication/read/read_peer_room.h"
 
 /* After a failure, the next expiry does the work. */
@@ -49,4 +57,46 @@ void peering_rooms_note(struct peering_context *c, uint64_t peer,
     entries.room = row->room;
     entries.session_id = row->occupant->session_id;
     peering_rooms_propose(c, peer, &entries);
+}
+
+static Peering__Stanza *peering_rooms_groupchat(const Peering__Item *item)
+{
+    Peering__Stanza *stanza =
+        item->body_case == PEERING__ITEM__BODY_ROOM_REQUEST ? item->room_request->stanza : NULL;
+
+    return stanza && packet_kind_of(stanza->kind) == PACKET_GROUPCHAT ? stanza : NULL;
+}
+
+bool peering_rooms_is_correction(const Peering__Item *item)
+{
+    const Peering__Stanza *stanza = peering_rooms_groupchat(item);
+
+    return stanza && stanza->body.len > 0 &&
+           memmem(stanza->body.data, stanza->body.len, XMPP_NS_CORRECT,
+                  sizeof(XMPP_NS_CORRECT) - 1);
+}
+
+bool peering_rooms_admit(struct peering_context *c, Peering__Item *item, struct arena *arena)
+{
+    CLEANUP(arena_done) struct arena parsed = {0};
+    CLEANUP(strbuf_done) struct strbuf body = {0};
+    Peering__Stanza *stanza = peering_rooms_groupchat(item);
+    struct xml_node *content = stanza ? peering_item_parse(stanza->body, &parsed) : NULL;
+
+    if (!content)
+        return true;
+    const struct muc_earlier_refusal refusal = muc_earlier_check(&(struct muc_earlier_post){
+        c->view, &parsed, span_text(item->room_request->room),
+        address_bare_of(span_text(item->room_request->from)), content});
+    if (refusal.text) {
+        remote_peer_bounce_item(c->worker, item,
+                                refusal.condition == STANZA_ERROR_POLICY_VIOLATION
+                                    ? "forbidden"
+                                    : "internal-server-error");
+        return false;
+    }
+    xml_writer_children(&body, content, SPAN(XMPP_NS_CLIENT));
+    stanza->body =
+        (ProtobufCBinaryData){body.size, (uint8_t *)arena_text(arena, strbuf_span(&body))};
+    return true;
 }

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Crossing a wall: insiders, their end, exempt rooms, and a deal in the console."""
 
+import contextlib
 import csv
 import datetime
 import io
@@ -29,8 +30,9 @@ from compliance.wall_people import log_in
 from console import console_page
 from console.console_page import act, browser, inspect, row, section, to_close
 from messages import uploads
-from peering.peers import wait_drained
+from peering.peers import RelayedServer, peer, wait_drained
 from people import chat, condition
+from release.released import PREVIOUS, released_build
 from server import PASSWORD
 from telephony.provisioning import ctl_json
 from tools.manual import adapted, commands
@@ -164,10 +166,8 @@ def an_insider_gets_one_room_from_the_admission_on():
         expect("is in effect" in refusal(east(), "crossing", "revoke", number))
 
 
-@case
-def replies_and_corrections_repeat_nothing_from_before_the_admission():
-    bank = Bank()
-    trader, analyst = bank.trader, bank.analyst
+def expect_nothing_repeated(bank, trader, room, error):
+    analyst = bank.analyst
 
     def write(text):
         sent = chat(trader, room, f"<body>{text}</body>", "groupchat")
@@ -188,21 +188,43 @@ def replies_and_corrections_repeat_nothing_from_before_the_admission():
         replace = f"<replace xmlns='urn:xmpp:message-correct:0' id='{sent}'/>"
         return chat(trader, room, f"<body>{text}</body>{replace}", "groupchat")
 
+    early, early_number = write("secret €")
+    admit(analyst, room)
+    occupant.entered(analyst, room, "Analyst")
+    late, late_number = write("open")
+    reply(early_number, "secret €", "agreed")
+    reply(late_number, "open", "also agreed")
+    expect((found := trader.error_of(correct(early, "secret $"))) == error, found)
+    correct(late, "opened")
+    occupant.hear(analyst, room, "opened")
+    wanted = ["open", "> …       \nagreed", "> open\nalso agreed", "opened"]
+    expect((found := room_archive(analyst, room)) == wanted, found)
+    expect(not analyst.has_text("secret"))
+
+
+@case
+def replies_and_corrections_repeat_nothing_from_before_the_admission():
+    bank = Bank()
+    why = "Somebody has joined who may not read this message, so it cannot be edited."
     with bank.wall():
-        room = occupant.create(trader, "Trader", persistentroom="1", membersonly="1")
-        early, early_number = write("secret €")
-        admit(analyst, room)
-        occupant.entered(analyst, room, "Analyst")
-        late, late_number = write("open")
-        reply(early_number, "secret €", "agreed")
-        reply(late_number, "open", "also agreed")
-        why = "Somebody has joined who may not read this message, so it cannot be edited."
-        expect(trader.error_of(correct(early, "secret $")) == ("policy-violation", why))
-        correct(late, "opened")
-        occupant.hear(analyst, room, "opened")
-        wanted = ["open", "> …       \nagreed", "> open\nalso agreed", "opened"]
-        expect((found := room_archive(analyst, room)) == wanted, found)
-        expect(not analyst.has_text("secret"))
+        room = occupant.create(bank.trader, "Trader", persistentroom="1", membersonly="1")
+        expect_nothing_repeated(bank, bank.trader, room, ("policy-violation", why))
+
+
+@case
+def nor_do_those_from_a_peer_of_the_previous_release():
+    with contextlib.closing(RelayedServer(name="old", pki=east().pki)) as old:
+        old.build = released_build(PREVIOUS)
+        bank = Bank()
+        peer(east(), old.start())
+        remote = bank.hire("remote", old, bank.traders)
+        wait_drained(old)
+        with bank.wall():
+            room = occupant.create(bank.trader, "Trader", persistentroom="1")
+            wait_drained(east())
+            occupant.entered(remote, room, "Remote")
+            expect_nothing_repeated(bank, remote, room, ("forbidden", None))
+        east().ctl("peer", "remove", "old", "--yes")
 
 
 @case
