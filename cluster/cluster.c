@@ -234,7 +234,7 @@ static void cluster_group_returned(struct replica_group *group, void *owner)
     cluster_publish(c);
     const bool is_new = !cert_renewal_is_known(&c->identity) && c->identity.failed_s == 0 &&
                         c->view.row_count > 0;
-    loop_timer_after(c->loop, &c->look, is_new ? CLUSTER_SOON_MS : CLUSTER_LOOK_MS);
+    loop_timer_next(c->loop, &c->look, is_new ? CLUSTER_SOON_MS : CLUSTER_LOOK_MS);
 }
 
 static void cluster_look_due(struct wheel_timer *timer, void *arg)

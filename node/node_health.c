@@ -57,7 +57,7 @@ static void health_measure(struct wheel_timer *timer, void *arg)
     if (h->measure_count % HEALTH_MEASURES_PER_SYNC == 0 && h->fd >= 0 &&
         pwrite(h->fd, &h->measure_count, sizeof(h->measure_count), 0) > 0)
         (void)fdatasync(h->fd);
-    loop_timer_after(h->probe, timer, HEALTH_MEASURE_MS);
+    loop_timer_next(h->probe, timer, HEALTH_MEASURE_MS);
 }
 
 static void health_announce(const struct node_health *h)
@@ -109,7 +109,7 @@ static void health_step(struct wheel_timer *timer, void *arg)
     replica_status_set_health(c->replica, v);
     if (v->reason != before.reason || v->is_releasing != before.is_releasing)
         health_announce(h);
-    loop_timer_after(c->main, timer, SELF_CHECK_STEP_MS);
+    loop_timer_next(c->main, timer, SELF_CHECK_STEP_MS);
 }
 
 int node_health_open(const struct node_health_config *config, struct node_health **ret_health)

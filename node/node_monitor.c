@@ -134,7 +134,7 @@ static void watch_turn(struct wheel_timer *timer, void *arg)
         if (watch->events.poll_files)
             watch->events.poll_files(watch->events.arg);
     }
-    loop_timer_after(watch->loop, timer, WATCH_TURN_MS);
+    loop_timer_next(watch->loop, timer, WATCH_TURN_MS);
 }
 
 static void watch_handle_closed(uv_handle_t *handle)

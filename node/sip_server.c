@@ -86,7 +86,7 @@ static void sip_server_ticked(struct wheel_timer *timer, void *arg)
     for (size_t i = 0; i < server->open_count; i++)
         if (server->open[i].module->tick)
             server->open[i].module->tick(server->open[i].state);
-    loop_timer_after(loop, timer, SERVER_TICK_MS);
+    loop_timer_next(loop, timer, SERVER_TICK_MS);
 }
 
 static void sip_server_open_modules(void *arg)

@@ -124,7 +124,7 @@ static void ticket_keys_look(struct wheel_timer *timer, void *arg)
         ticket_keys_take(t, row);
     if (rc >= 0 && !t->is_proposed && ticket_keys_is_due(t, row))
         ticket_keys_propose(t, row ? row->index : 0);
-    loop_timer_after(t->config.loop, &t->timer, TICKET_KEYS_LOOK_MS);
+    loop_timer_next(t->config.loop, &t->timer, TICKET_KEYS_LOOK_MS);
 }
 
 /* ---- Lifecycle -------------------------------------------------------------------------- */

@@ -158,7 +158,7 @@ static void event_tick(struct wheel_timer *timer, void *arg)
         if (w->call && s->tick >= w->last_tick)
             event_end(w->call);
     }
-    loop_timer_after(s->services->loop, timer, EVENT_INTERVAL_MS);
+    loop_timer_next(s->services->loop, timer, EVENT_INTERVAL_MS);
 }
 
 static void event_watch(struct rpc_call *call, const Admin__WatchEventsRequest *request)

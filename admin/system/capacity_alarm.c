@@ -130,7 +130,7 @@ static void alarm_poll(struct wheel_timer *timer, void *arg)
     }
     for (enum capacity_scope scope = 0; scope < CAPACITY_SCOPES; scope++)
         alarm_publish(m, c, scope);
-    loop_timer_after(m->services->loop, timer, ALARM_POLL_MS);
+    loop_timer_next(m->services->loop, timer, ALARM_POLL_MS);
 }
 
 static void *alarm_open(struct services_context *services)

@@ -125,7 +125,10 @@ static void loop_beat_passed(uv_timer_t *timer)
     const uint64_t now_ms = uv_now(&loop->uv);
     if (loop->beat_due_ms && now_ms >= loop->beat_due_ms)
         metric_observe(loop->lag, (double)(now_ms - loop->beat_due_ms) / 1e3);
-    loop->beat_due_ms = now_ms + LOOP_BEAT_MS;
+    const uint64_t delay_ms =
+        wheel_period_due_ms(loop->wheel, loop_now_ms(loop), LOOP_BEAT_MS) - loop_now_ms(loop);
+    loop->beat_due_ms = now_ms + delay_ms;
+    (void)uv_timer_start(timer, loop_beat_passed, delay_ms, 0);
 }
 
 static void loop_measure_sleep(struct loop *loop)
@@ -229,7 +232,7 @@ static void loop_open_handles(struct loop *loop)
     loop->lag =
         metric_histogram("event_loop_lag_seconds",
                          "Timer delay, a measure of how long the event loops were busy.");
-    (void)uv_timer_start(&loop->beat, loop_beat_passed, LOOP_BEAT_MS, LOOP_BEAT_MS);
+    (void)uv_timer_start(&loop->beat, loop_beat_passed, LOOP_BEAT_MS, 0);
 }
 
 /* Joins libuv's thread pool before other libraries' destructors run. Sofia-SIP's deletes

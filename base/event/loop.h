@@ -59,6 +59,13 @@ static inline void loop_timer_after(struct loop *loop, struct wheel_timer *t, ui
     wheel_set(loop_wheel(loop), t, loop_now_ms(loop) + delay_ms);
 }
 
+/* The same for the next turn of periodic work; see wheel_period_due_ms(). */
+static inline void loop_timer_next(struct loop *loop, struct wheel_timer *t, uint64_t period_ms)
+{
+    struct wheel *wheel = loop_wheel(loop);
+    wheel_set(wheel, t, wheel_period_due_ms(wheel, loop_now_ms(loop), period_ms));
+}
+
 /* The loop that runs on the calling thread, or NULL. */
 struct loop *loop_current(void);
 

@@ -17,6 +17,7 @@ enum {
  * tick. When time reaches a slot of a higher level, its timers cascade down. */
 struct wheel {
     uint64_t tick; /* all timers due up to this tick have fired */
+    uint64_t created_ms;
     uint64_t occupied[WHEEL_LEVELS];
     struct wheel_timer *slots[WHEEL_LEVELS][WHEEL_SLOTS];
 };
@@ -25,6 +26,7 @@ void wheel_new(uint64_t now_ms, struct wheel **ret_wheel)
 {
     struct wheel *w = mem_zeroed(1, sizeof(*w));
     w->tick = now_ms / WHEEL_GRAIN_MS;
+    w->created_ms = w->tick * WHEEL_GRAIN_MS;
     *ret_wheel = w;
 }
 
@@ -84,6 +86,12 @@ void wheel_set(struct wheel *w, struct wheel_timer *t, uint64_t due_ms)
     if (t->due_tick <= w->tick)
         t->due_tick = w->tick + 1;
     wheel_timer_place(w, t);
+}
+
+uint64_t wheel_period_due_ms(const struct wheel *w, uint64_t now_ms, uint64_t period_ms)
+{
+    const uint64_t periods = (now_ms + (period_ms / 4) - w->created_ms) / period_ms;
+    return w->created_ms + ((periods + 1) * period_ms);
 }
 
 void wheel_cancel(struct wheel *w, struct wheel_timer *t)

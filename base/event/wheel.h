@@ -33,6 +33,10 @@ void wheel_free(struct wheel *w);
 /* Sets or moves a timer. If the time has already passed, it fires within one grain. */
 void wheel_set(struct wheel *w, struct wheel_timer *t, uint64_t due_ms);
 
+/* When periodic work is due next: at a multiple of its period since the wheel's creation, and
+ * at least a quarter of the period from now. Such timers then share their wake-ups. */
+uint64_t wheel_period_due_ms(const struct wheel *w, uint64_t now_ms, uint64_t period_ms);
+
 /* Does nothing if the timer is not set. */
 void wheel_cancel(struct wheel *w, struct wheel_timer *t);
 

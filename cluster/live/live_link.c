@@ -86,9 +86,8 @@ uint64_t live_link_incarnation(struct live_link *l, uint64_t epoch, uint64_t lea
 static void live_link_beat_due(struct wheel_timer *timer, void *arg)
 {
     struct live_link *l = arg;
-    const uint64_t now_ms = loop_now_ms(l->loop);
-    live_mesh_beat(&l->mesh, now_ms);
-    wheel_set(loop_wheel(l->loop), timer, now_ms + LIVE_MESH_BEAT_MS);
+    live_mesh_beat(&l->mesh, loop_now_ms(l->loop));
+    loop_timer_next(l->loop, timer, LIVE_MESH_BEAT_MS);
 }
 
 void live_link_open(struct live_link *l, struct loop *loop, struct links **links, uint64_t self)

@@ -154,7 +154,7 @@ static void quiet_looked(struct wheel_timer *timer, void *arg)
     const bool is_due = applied - w->quiet.seen <= IDLE_RELEASE_ENTRIES_MAX ||
                         ++w->look_count % WRITER_BUSY_LOOKS == 0;
     const enum idle_release_action action = idle_release_step(&w->quiet, applied);
-    loop_timer_after(w->home, timer, IDLE_RELEASE_LOOK_MS);
+    loop_timer_next(w->home, timer, IDLE_RELEASE_LOOK_MS);
     if (action == IDLE_RELEASE_FLUSH || (is_due && action != IDLE_RELEASE_COOL))
         state_writer_flush(w);
     if (action != IDLE_RELEASE_COOL || w->job)

@@ -248,6 +248,20 @@ static void many_random_timers_all_fire_on_time(void **state)
     free(alarms);
 }
 
+static void periods_share_their_times(void **state)
+{
+    struct wheel *w;
+
+    (void)state;
+    wheel_new(5003, &w);
+    assert_int_equal(wheel_period_due_ms(w, 5003, 1000), 6000);
+    assert_int_equal(wheel_period_due_ms(w, 5504, 500), 6000);
+    assert_int_equal(wheel_period_due_ms(w, 6000, 1000), 7000);
+    assert_int_equal(wheel_period_due_ms(w, 6749, 1000), 7000);
+    assert_int_equal(wheel_period_due_ms(w, 6750, 1000), 8000);
+    wheel_free(w);
+}
+
 int main(void)
 {
     struct CMUnitTest tests[2 * COUNT_OF(distances)];
@@ -264,6 +278,7 @@ int main(void)
         cmocka_unit_test(moved_fires_once_at_the_new_time),
         cmocka_unit_test(fired_may_set_itself_and_cancel_its_neighbour),
         cmocka_unit_test(set_in_the_past_fires_within_a_grain),
+        cmocka_unit_test(periods_share_their_times),
         cmocka_unit_test(freed_wheel_forgets_its_timers),
         cmocka_unit_test(many_random_timers_all_fire_on_time),
     };
