@@ -218,19 +218,40 @@ struct audit_search {
     Admin__AuditRecordList list;
     size_t max, size, seen;
     char last[AUDIT_ROW_NAME_SIZE];
-    bool sees_criteria; /* the caller may search messages */
+    bool sees_criteria;                 /* the caller may search messages */
+    struct strbuf text, caller, method; /* the request's, folded */
+    struct strbuf folded;               /* scratch space */
 };
 
-static bool audit_matches(const Admin__ListAuditRecordsRequest *request, const audit_record *r)
+static void audit_search_done(struct audit_search *s)
+{
+    strbuf_done(&s->text);
+    strbuf_done(&s->caller);
+    strbuf_done(&s->method);
+    strbuf_done(&s->folded);
+}
+
+static bool audit_has(struct audit_search *s, const char *text, const struct strbuf *part)
+{
+    if (part->size == 0)
+        return true;
+    strbuf_clear(&s->folded);
+    text_fold(span_text(text), &s->folded);
+    return s->folded.size > 0 && strstr(s->folded.data, part->data);
+}
+
+static bool audit_matches(struct audit_search *s, const audit_record *r)
 {
     const char *const texts[] = {r->caller,  r->address, r->node,    r->method,
                                  r->request, r->code,    r->message, r->users};
-    bool has_text = false;
+
+    if ((s->ask->refused_only && strcmp(r->code, "OK") == 0) ||
+        !audit_has(s, r->caller, &s->caller) || !audit_has(s, r->method, &s->method))
+        return false;
     for (size_t i = 0; i < COUNT_OF(texts); i++)
-        has_text = has_text || text_fold_has(texts[i], request->text);
-    return has_text && text_fold_has(r->caller, request->caller) &&
-           text_fold_has(r->method, request->method) &&
-           (!request->refused_only || strcmp(r->code, "OK") != 0);
+        if (audit_has(s, texts[i], &s->text))
+            return true;
+    return false;
 }
 
 /* The record as the caller may see it. The filters get this too, so that they reveal no more.
@@ -258,7 +279,7 @@ static bool audit_visit(struct audit_search *s, const audit_record *stored, bool
         return false;
     }
     (void)snprintf(s->last, sizeof(s->last), "%s", r->name);
-    if (is_hidden || !audit_matches(s->ask, r))
+    if (is_hidden || !audit_matches(s, r))
         return true;
     rpc_message_pack(&r->base, &bytes);
     s->size += bytes.size;
@@ -273,6 +294,7 @@ static bool audit_visit(struct audit_search *s, const audit_record *stored, bool
 static void audit_list(struct rpc_call *call, const Admin__ListAuditRecordsRequest *request)
 {
     const size_t requested = request->page_size ? request->page_size : AUDIT_PAGE;
+    CLEANUP(audit_search_done)
     struct audit_search s = {.ask = request,
                              .arena = &call->arena,
                              .list = ADMIN__AUDIT_RECORD_LIST__INIT,
@@ -284,6 +306,9 @@ static void audit_list(struct rpc_call *call, const Admin__ListAuditRecordsReque
                             : audit_row_name(request->until_us, "", &call->arena);
     if (!services_context_has_directory(call))
         return;
+    text_fold(span_text(request->text), &s.text);
+    text_fold(span_text(request->caller), &s.caller);
+    text_fold(span_text(request->method), &s.method);
     s.list.records = arena_zeroed(&call->arena, s.max * sizeof(void *));
     const uint64_t retention_us = audit_row_options(services_context_view(call)).retention_us;
     const uint64_t now_us = monoclock_earliest_us();

@@ -327,15 +327,25 @@ static void factor_check_users(struct check_report *report)
 {
     const struct statedb_view *view = replica_view(report->services->replica);
     CLEANUP(strbuf_done) struct strbuf names = {0};
+    CLEANUP(arena_done) struct arena arena = {0};
+    struct directory_index_query query = {
+        .without = DIRECTORY_INDEX_REMOTE | DIRECTORY_INDEX_DISABLED | DIRECTORY_INDEX_ORDINARY,
+        .max = SIZE_MAX};
+    struct directory_index_result found;
     size_t count = 0;
-    int rc = 0;
 
     if (!directory_factor_is_required(view))
         return;
-    READ_EACH (read_users, it, view, SPAN_NONE, SIZE_MAX, &rc)
-        if (it.row->role[0] && !it.row->is_disabled && !directory_factor_of(it.row) &&
-            sso_site_allows_admin_password(view, it.user) && count++ < FACTOR_NAMES_MAX)
-            strbuf_printf(&names, "%s%.*s", names.size ? ", " : "", SPAN_ARG(it.user));
+    directory_terms_want_all(query.clauses, &arena);
+    int rc = directory_index_search(view, &query, &arena, &found);
+    for (size_t i = 0; rc >= 0 && i < found.count; i++) {
+        READ_OWNED Store__UserRow *row = NULL;
+        const struct span user = found.addresses[i];
+        rc = read_user(view, user, &row);
+        if (rc == 1 && row->role[0] && !directory_factor_of(row) &&
+            sso_site_allows_admin_password(view, user) && count++ < FACTOR_NAMES_MAX)
+            strbuf_printf(&names, "%s%.*s", names.size ? ", " : "", SPAN_ARG(user));
+    }
     if (count)
         check_report_add(report, "auth.second_factor", CHECK_REPORT_WARN,
                          "presencectl totp reset USER",

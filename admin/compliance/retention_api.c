@@ -7,6 +7,7 @@
 #include "cluster/services/core/services_propose.h"
 #include "cluster/services/directory/archive_policy.h"
 #include "cluster/services/directory/directory_account.h"
+#include "cluster/services/directory/directory_index.h"
 #include "proto/rpc/rpc_message.h"
 #include "replication/raft/command.h"
 #include "replication/read/policy_change.h"
@@ -96,11 +97,14 @@ static int retention_describe(struct rpc_call *call, struct span owner,
 
 static int retention_list_archives(struct retention_page *page, struct span after)
 {
-    int rc = 0;
+    CLEANUP(arena_done) struct arena arena = {0};
+    struct directory_index_result owners;
+    const int rc =
+        archive_policy_exceptions(services_context_view(page->call), after, &arena, &owners);
 
-    READ_EACH (read_account_policies, it, services_context_view(page->call), after, &rc) {
+    for (size_t i = 0; i < owners.count; i++) {
         Admin__ArchiveRetention entry;
-        const int found = retention_describe(page->call, it.address, &entry);
+        const int found = retention_describe(page->call, owners.addresses[i], &entry);
         if (found < 0 || (found == 1 && !retention_add(page, &entry)))
             return MIN(found, 0);
     }

@@ -7,9 +7,11 @@
 #include "cluster/services/config/public_url.h"
 #include "cluster/services/core/check_report.h"
 #include "cluster/services/core/services_context.h"
-#include "cluster/services/directory/directory_user.h"
+#include "cluster/services/directory/directory_index.h"
 #include "cluster/services/oauth/oauth_keys.h"
+#include "cluster/services/object/object_store.h"
 #include "proto/rpc/check_family.h"
+#include "proto/rpc/object/kinds_directory.h"
 #include "proto/rpc/object/kinds_ldap.h"
 #include "proto/rpc/object/kinds_oauth.h"
 #include "proto/rpc/object/kinds_phone.h"
@@ -117,17 +119,21 @@ static void deployment_check_web_client(struct deployment *d)
 
 static void deployment_check_phone_presence(struct deployment *d)
 {
+    struct directory_index_query query = {.without = DIRECTORY_INDEX_REMOTE |
+                                                     DIRECTORY_INDEX_DISABLED |
+                                                     DIRECTORY_INDEX_NOT_PUBLISHED};
+    struct directory_index_result users;
     Admin__SipTrunk *trunk = NULL;
 
     if (OBJECT_FIND(d->view, kinds_phone_trunk, "is_publish_trunk", SPAN("true"), d->arena,
                     &trunk) != 1)
         return;
-    DIRECTORY_USER_EACH (user, d->view, SPAN(""), NULL)
-        if (user->publish_phone_presence && !user->disabled)
-            return;
-    check_report_note(d->report, "deployment.phone_presence",
-                      "presencectl user update USER --publish-phone-presence, or a bulk update",
-                      "there is a publish trunk, but no user has publish_phone_presence");
+    directory_terms_want_all(query.clauses, d->arena);
+    if (directory_index_search(d->view, &query, d->arena, &users) == 0 && users.total == 0)
+        check_report_note(
+            d->report, "deployment.phone_presence",
+            "presencectl user update USER --publish-phone-presence, or a bulk update",
+            "there is a publish trunk, but no user has publish_phone_presence");
 }
 
 static void deployment_check(struct check_report *report)

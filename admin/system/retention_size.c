@@ -5,13 +5,15 @@
 
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
+#include "base/util/hashmap.h"
 #include "base/util/utc_time.h"
 #include "cluster/services/config/cluster_settings.h"
+#include "cluster/services/directory/archive_policy.h"
+#include "cluster/services/directory/directory_index.h"
 #include "cluster/transfer/file_sweep.h"
 #include "replication/read/policy_change.h"
 #include "replication/read/policy_precedence.h"
 #include "replication/read/read.h"
-#include "replication/read/read_account.h"
 #include "replication/read/read_archive.h"
 #include "replication/read/read_compliance.h"
 #include "replication/read/read_expiry.h"
@@ -28,6 +30,7 @@ struct size_count {
     struct cluster_settings present;
     struct arena *arena;
     Admin__RetentionSize *size;
+    struct directory_index_result exceptions; /* only for the count of what is hidden */
     uint64_t now_us, until_ms;
     uint64_t from_us, before_us; /* the dates that count in the current scope */
     int rc;
@@ -175,23 +178,43 @@ static void size_add_all_archives(struct size_count *c)
     (void)size_goes_on(c, rc);
 }
 
+/* Adds an archive if it is not in `seen`, and its own rule can hide messages. */
+static bool size_add_policy_archive(struct size_count *c, struct span owner,
+                                    struct hashmap *seen)
+{
+    READ_OWNED Store__UserRow *user = NULL;
+    READ_OWNED Store__RoomRow *room = NULL;
+    struct read_expiry_rule rule;
+
+    if (hashmap_set(seen, owner, c))
+        return true;
+    if (!size_goes_on(c, read_expiry_rule(c->view, owner, &rule)))
+        return false;
+    if (read_expiry_days(&rule, 0) == 0 && rule.purged_us == 0)
+        return true;
+    int found = read_user(c->view, owner, &user);
+    if (found == 0)
+        found = read_room(c->view, owner, &room);
+    return size_goes_on(c, found) && (found == 0 || size_add_archive(c, owner));
+}
+
 /* While archive.days hides nothing, only an archive with a policy can have hidden messages. */
 static void size_add_policy_archives(struct size_count *c)
 {
-    int rc = 0;
+    CLEANUP(hashmap_done) struct hashmap seen = {0};
+    int rc = 0, users_rc = 0;
 
-    READ_EACH (read_account_policies, it, c->view, SPAN_NONE, &rc) {
-        READ_OWNED Store__UserRow *user = NULL;
-        READ_OWNED Store__RoomRow *room = NULL;
-        struct read_expiry_rule rule;
-        if (!size_goes_on(c, read_expiry_rule(c->view, it.address, &rule)))
+    for (size_t i = 0; i < c->exceptions.count; i++)
+        if (!size_add_policy_archive(c, c->exceptions.addresses[i], &seen))
             return;
-        if (read_expiry_days(&rule, 0) == 0 && rule.purged_us == 0)
+    READ_EACH (read_team_list, team, c->view, SPAN_NONE, &rc) {
+        if (!team.row->archive || team.row->archive->kind != STORE__ARCHIVE_POLICY__KIND__DAYS)
             continue;
-        int found = read_user(c->view, it.address, &user);
-        if (found == 0)
-            found = read_room(c->view, it.address, &room);
-        if (!size_goes_on(c, found) || (found == 1 && !size_add_archive(c, it.address)))
+        READ_EACH (read_team_users, it, c->view, arena_text(c->arena, team.name), SPAN_NONE,
+                   &users_rc)
+            if (!size_add_policy_archive(c, it.user, &seen))
+                return;
+        if (!size_goes_on(c, users_rc))
             return;
     }
     (void)size_goes_on(c, rc);
@@ -227,11 +250,15 @@ static void size_add_named_archives(struct size_count *c)
 static void size_list_purged(struct size_count *c)
 {
     c->size->purged = arena_zeroed(c->arena, RETENTION_SIZE_PURGED_MAX * sizeof(char *));
-    READ_EACH (read_account_policies, it, c->view, SPAN_NONE, &c->rc) {
+    c->rc = archive_policy_exceptions(c->view, SPAN_NONE, c->arena, &c->exceptions);
+    for (size_t i = 0;
+         c->rc == 0 && i < c->exceptions.count && c->size->n_purged < RETENTION_SIZE_PURGED_MAX;
+         i++) {
         struct read_expiry_rule rule;
-        if (c->size->n_purged < RETENTION_SIZE_PURGED_MAX &&
-            read_expiry_rule(c->view, it.address, &rule) == 0 && rule.purged_us)
-            c->size->purged[c->size->n_purged++] = arena_text(c->arena, it.address);
+        c->rc = read_expiry_rule(c->view, c->exceptions.addresses[i], &rule);
+        if (rule.purged_us)
+            c->size->purged[c->size->n_purged++] =
+                arena_text(c->arena, c->exceptions.addresses[i]);
     }
 }
 

@@ -8,6 +8,7 @@
 #include "proto/rpc/rpc_message.h"
 #include "replication/apply/apply_time.h"
 #include "replication/apply/peer/apply_room_withdrawal.h"
+#include "replication/apply/user/apply_policy.h"
 #include "replication/raft/level_past.h"
 #include "replication/read/read_account.h"
 #include "replication/read/read_time.h"
@@ -237,6 +238,7 @@ static bool grace_set_purged(struct apply *a, struct span owner, uint64_t purged
 {
     if (!grace_set_own(a, owner, &purged_us))
         return false;
+    apply_policy_announce(a, owner);
     if (!grace_row_get(a))
         grace_advance(a, grace_row_for(a, READ_GRACE_MAX_US), false);
     grace_mark(a, apply_grace(a), owner, true);

@@ -5,6 +5,7 @@
 #include "replication/read/policy_change.h"
 #include "replication/read/policy_precedence.h"
 #include "replication/read/read_core.h"
+#include "replication/read/read_room.h"
 #include "replication/read/read_team.h"
 #include "replication/state/keyspace.h"
 
@@ -30,6 +31,27 @@ bool read_account_policies_next(struct read_account_policies *it)
         return false;
     it->address = read_tagged_text(it->cursor.key, 1);
     return true;
+}
+
+int read_account_is_exception(const struct statedb_view *view, struct span owner)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+    READ_OWNED Store__CountersRow *user = NULL;
+    READ_OWNED Store__RoomRow *room = NULL;
+
+    keyspace_text(&key, KEYSPACE_GROUP, owner);
+    int rc = READ_ROW(view, KEYSPACE_COUNTERS, &key, store__counters_row, &user);
+    if (rc == 1 && user->policy)
+        return policy_change_retention(user->policy).kind !=
+                   STORE__ARCHIVE_POLICY__KIND__STANDARD ||
+               user->n_earlier > 0 || user->purged_us > 0;
+    if (rc >= 0)
+        rc = read_room(view, owner, &room);
+    if (rc != 1)
+        return rc;
+    return policy_change_retention(room->archive).kind !=
+               STORE__ARCHIVE_POLICY__KIND__STANDARD ||
+           room->purged_us > 0;
 }
 
 static void note_weigh(const Store__ArchivePolicy *policy, bool is_own, uint64_t *weight,

@@ -19,6 +19,9 @@ struct read_account_policies {
 struct read_account_policies read_account_policies_open(const struct statedb_view *view,
                                                         struct span after, int *ret_rc);
 bool read_account_policies_next(struct read_account_policies *it);
+/* Whether a user or room has a retention of its own, an earlier one or a purge, without regard
+ * to holds and teams. Returns 1, 0 or an error. */
+int read_account_is_exception(const struct statedb_view *view, struct span owner);
 /* The user's effective policy (policy_precedence.h); STANDARD if none is set. */
 int read_account_policy(const struct statedb_view *view, struct span user,
                         Store__ArchivePolicy *ret_policy);

@@ -6,11 +6,16 @@
 #include <string.h>
 
 #include "base/sys/monoclock.h"
+#include "base/util/macros.h"
+#include "cluster/services/directory/address_subset.h"
+#include "cluster/services/directory/directory_index.h"
 #include "proto/rpc/rpc_message.h"
+#include "replication/raft/level.h"
 #include "replication/read/policy_change.h"
 #include "replication/read/read_account.h"
 #include "replication/read/read_expiry.h"
 #include "replication/read/read_hold.h"
+#include "replication/read/read_node.h"
 
 static const char *const policies[] = {
     [STORE__ARCHIVE_POLICY__KIND__STANDARD] = "standard",
@@ -109,4 +114,46 @@ void archive_policy_fill(const struct statedb_view *view, Admin__User *user,
     user->retention = archive_policy_format(arena, &policy);
     (void)archive_policy_earlier(view, span_text(user->user), arena, &user->earlier_periods,
                                  &user->n_earlier_periods);
+}
+
+/* ---- The exceptions --------------------------------------------------------------------- */
+
+static size_t exception_watch(struct address_subset_watch *watches)
+{
+    watches[0].cf = KEYSPACE_MENTIONS;
+    keyspace_text(&watches[0].prefix, KEYSPACE_GROUP, SPAN(""));
+    strbuf_add_byte(&watches[0].prefix, KEYSPACE_MENTION_POLICY);
+    return 1;
+}
+
+/* See apply_policy_announce(). */
+static bool exception_is_announced(const struct statedb_view *view)
+{
+    return read_node_has_level(view, LEVEL_KEPT_MESSAGES);
+}
+
+static int exception_follow(const struct statedb_view *view, struct span owner,
+                            struct address_subset *subset)
+{
+    const int rc = read_account_is_exception(view, owner);
+
+    address_subset_set(subset, owner, rc == 1);
+    return MIN(rc, 0);
+}
+
+static int exception_list(const struct statedb_view *view, struct address_subset *subset)
+{
+    int rc = 0;
+
+    READ_EACH (read_account_policies, it, view, SPAN_NONE, &rc)
+        (void)read_cursor_check(&it.cursor, exception_follow(view, it.address, subset));
+    return rc;
+}
+
+int archive_policy_exceptions(const struct statedb_view *view, struct span after,
+                              struct arena *arena, struct directory_index_result *ret_result)
+{
+    static const struct address_subset_rule rule = {exception_watch, exception_is_announced,
+                                                    exception_list, exception_follow};
+    return directory_index_subset(view, &rule, after, arena, ret_result);
 }

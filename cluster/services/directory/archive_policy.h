@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The text form of a user's or team's archive policy. Threads: any. */
+/* The text form of a user's or team's archive policy, and who has one. Threads: any. */
 #pragma once
 
 #include "base/util/arena.h"
 #include "presenced/admin/v1/admin.pb-c.h"
 #include "presenced/store/v1/store.pb-c.h"
 
+struct directory_index_result;
 struct statedb_view;
 
 enum { ARCHIVE_POLICY_DAYS_MAX = 36500 };
@@ -25,3 +26,9 @@ int archive_policy_earlier(const struct statedb_view *view, struct span user,
 /* Fills in a user's policy, retention, earlier periods and cases. Needs the teams. */
 void archive_policy_fill(const struct statedb_view *view, Admin__User *user,
                          struct arena *arena);
+
+/* The users and rooms after an address (SPAN_NONE: all) that may have a retention of their own,
+ * an earlier one or a purge. A team's retention does not count. Returns as
+ * directory_index_subset(). */
+int archive_policy_exceptions(const struct statedb_view *view, struct span after,
+                              struct arena *arena, struct directory_index_result *ret_result);

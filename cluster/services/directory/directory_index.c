@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/services/directory/directory_index.h"
 
+#include <assert.h>
 #include <stdlib.h>
 
+#include "base/event/atomic_cell.h"
 #include "base/event/rwlock.h"
 #include "base/sys/failed_read.h"
 #include "base/sys/monoclock.h"
@@ -11,6 +13,7 @@
 #include "base/util/err.h"
 #include "base/util/hashmap.h"
 #include "base/util/mem.h"
+#include "cluster/services/directory/address_subset.h"
 #include "cluster/services/directory/directory_domain.h"
 #include "cluster/services/directory/directory_match.h"
 #include "cluster/services/directory/directory_record.h"
@@ -23,12 +26,20 @@
 
 enum { INDEX_QUEUE_MAX = 1024, INDEX_USER_ID = 1 /* the unique index of the field `name` */ };
 
+enum { INDEX_SUBSETS_MAX = 4 };
+
 struct directory_index {
     struct statedb_observer observer;
     const struct statedb_view *view;
     const struct directory_index_source *source;
     struct pool *pool;
-    struct strbuf entry_key, id_key, peer_key, home_key; /* prefixes of the observed keys */
+    struct strbuf entry_key, id_key, line_key, peer_key,
+        home_key; /* prefixes of observed keys */
+
+    /* Only appended to, under changes_lock. */
+    const struct address_subset_rule *rules[INDEX_SUBSETS_MAX];
+    struct address_subset *subsets[INDEX_SUBSETS_MAX];
+    struct atomic_cell subset_count;
 
     struct rwlock changes_lock;        /* held briefly, also by the replication thread */
     struct hashmap changes;            /* addresses; without a domain: in the default one */
@@ -79,6 +90,10 @@ static void index_note_change(struct statedb_observer *observer, enum keyspace_c
         index_note_session(index, cf, key, is_deleted);
         return;
     }
+    for (size_t i = 0; i < atomic_cell_get(&index->subset_count); i++)
+        address_subset_note(index->subsets[i], cf, key);
+    if (cf == KEYSPACE_ROOMS)
+        return;
     struct span name = cf == KEYSPACE_USERS ? keyspace_text_at(key, 0)
                                             : index_key_text(key, &index->entry_key, 0);
 
@@ -88,6 +103,8 @@ static void index_note_change(struct statedb_observer *observer, enum keyspace_c
         name = index_key_text(key, &index->peer_key, sizeof(uint64_t) + 1);
     if (name.size == 0)
         name = index_key_text(key, &index->home_key, 0);
+    if (name.size == 0)
+        name = index_key_text(key, &index->line_key, 0);
     if (name.size == 0)
         return;
     rwlock_write(&index->changes_lock);
@@ -104,7 +121,11 @@ void directory_index_invalidate(struct directory_index *index)
 
 static void index_note_void(struct statedb_observer *observer)
 {
-    directory_index_invalidate(CONTAINER_OF(observer, struct directory_index, observer));
+    struct directory_index *index = CONTAINER_OF(observer, struct directory_index, observer);
+
+    directory_index_invalidate(index);
+    for (size_t i = 0; i < atomic_cell_get(&index->subset_count); i++)
+        address_subset_invalidate(index->subsets[i]);
 }
 
 struct index_reading {
@@ -197,7 +218,7 @@ static int index_catch_up(struct directory_index *index)
     if (failed_read_since(mark))
         rc = ERR_STORAGE;
     if (rc < 0 || reading.rc < 0)
-        index_note_void(&index->observer);
+        directory_index_invalidate(index);
     return rc < 0 ? rc : reading.rc;
 }
 
@@ -249,11 +270,11 @@ struct directory_index *directory_index_new(const struct statedb_view *view,
 {
     struct directory_index *index = mem_zeroed(1, sizeof(*index));
 
-    index->observer =
-        (struct statedb_observer){.families = 1U << KEYSPACE_USERS | 1U << KEYSPACE_MENTIONS |
-                                              1U << KEYSPACE_SESSIONS_OF | 1U << KEYSPACE_ENDED,
-                                  .changed = index_note_change,
-                                  .exchanged = index_note_void};
+    index->observer = (struct statedb_observer){
+        .families = 1U << KEYSPACE_USERS | 1U << KEYSPACE_MENTIONS |
+                    1U << KEYSPACE_SESSIONS_OF | 1U << KEYSPACE_ENDED | 1U << KEYSPACE_ROOMS,
+        .changed = index_note_change,
+        .exchanged = index_note_void};
     index->view = view;
     index->source = source;
     index->is_void = true;
@@ -266,6 +287,9 @@ struct directory_index *directory_index_new(const struct statedb_view *view,
     read_object_key_begin(&index->id_key, KEYSPACE_GROUP, KEYSPACE_OBJECT_UNIQUE);
     strbuf_add_u32be(&index->id_key, READ_OBJECT_USER);
     strbuf_add_u32be(&index->id_key, INDEX_USER_ID);
+    read_object_key_begin(&index->line_key, KEYSPACE_GROUP, KEYSPACE_OBJECT_INDEX);
+    strbuf_add_u32be(&index->line_key, READ_OBJECT_LINE);
+    strbuf_add_u32be(&index->line_key, READ_OBJECT_LINE_USER);
     read_peer_key(&index->peer_key, KEYSPACE_PEER_ENTRY, 0, SPAN_NONE);
     read_peer_key(&index->home_key, KEYSPACE_PEER_HOME, 0, SPAN_NONE);
     index_take_first_census(index);
@@ -278,12 +302,15 @@ void directory_index_free(struct directory_index *index)
     pool_free(index->pool);
     statedb_observe(index->view, STATEDB_OBSERVER_DIRECTORY, NULL);
     directory_table_clear(&index->table);
+    for (size_t i = 0; i < atomic_cell_get(&index->subset_count); i++)
+        address_subset_free(index->subsets[i]);
     directory_census_done(&index->published);
     hashmap_done(&index->changes);
     hashmap_done(&index->logins);
     hashmap_done(&index->ends);
     strbuf_done(&index->entry_key);
     strbuf_done(&index->id_key);
+    strbuf_done(&index->line_key);
     strbuf_done(&index->peer_key);
     strbuf_done(&index->home_key);
     rwlock_done(&index->changes_lock);
@@ -324,6 +351,40 @@ int directory_index_namesakes(const struct statedb_view *view, struct arena *are
     const int rc = index_catch_up(index);
     directory_table_namesakes(&index->table, arena, ret_result);
     rwlock_leave(&index->lock);
+    return rc;
+}
+
+static struct address_subset *index_subset_of(struct directory_index *index,
+                                              const struct address_subset_rule *rule)
+{
+    size_t at = 0;
+
+    rwlock_write(&index->changes_lock);
+    const size_t count = atomic_cell_get(&index->subset_count);
+    while (at < count && index->rules[at] != rule)
+        at++;
+    assert(at < INDEX_SUBSETS_MAX);
+    if (at == count) {
+        index->rules[at] = rule;
+        index->subsets[at] = address_subset_new(rule);
+        atomic_cell_set(&index->subset_count, count + 1);
+    }
+    rwlock_leave(&index->changes_lock);
+    return index->subsets[at];
+}
+
+int directory_index_subset(const struct statedb_view *view,
+                           const struct address_subset_rule *rule, struct span after,
+                           struct arena *arena, struct directory_index_result *ret_result)
+{
+    struct directory_index *index = index_of(view);
+
+    *ret_result = (struct directory_index_result){0};
+    if (!index)
+        return ERR_CLOSED;
+    const int rc = address_subset_read(index_subset_of(index, rule), view, after, arena,
+                                       &ret_result->addresses, &ret_result->count);
+    ret_result->total = ret_result->count;
     return rc;
 }
 

@@ -15,6 +15,7 @@
 #include "cluster/services/directory/directory_census.h"
 #include "cluster/services/directory/directory_terms.h"
 
+struct address_subset_rule;
 struct directory_index;
 struct statedb_view;
 
@@ -26,6 +27,11 @@ enum directory_index_flag {
     DIRECTORY_INDEX_NEEDS_LOGIN = 1 << 4, /* the user's peer has uds.require_authentication */
     DIRECTORY_INDEX_NO_SIP_PASSWORD = 1 << 5, /* the index sets it, for local users */
     DIRECTORY_INDEX_ORDINARY = 1 << 6, /* a local user without a role or a second factor */
+    DIRECTORY_INDEX_NO_LINE = 1 << 7,  /* has publish_phone_presence, but no line */
+    /* The index sets these too, from a local user's entry. */
+    DIRECTORY_INDEX_NOT_HOME = 1 << 8,
+    DIRECTORY_INDEX_IM_OFF = 1 << 9,
+    DIRECTORY_INDEX_NOT_PUBLISHED = 1 << 10, /* lacks publish_phone_presence */
 };
 
 struct directory_index_user {
@@ -75,18 +81,22 @@ enum directory_index_order {
     DIRECTORY_INDEX_BY_TERM,   /* then by the term that meets the first condition, and so on */
     DIRECTORY_INDEX_BY_NAME,   /* directory_user_full_name(); without one, the address */
     DIRECTORY_INDEX_BY_LAST_SEEN, /* users with a session come last */
-    DIRECTORY_INDEX_BY_RANK,      /* the query's rank(), then by address */
 };
 
-/* What the index knows of a local user, valid during a call of rank(). */
+/* What a local user has in common with many others. */
 struct directory_index_facts {
-    const char *address, *ldap_directory;
+    const char *domain, *ldap_directory, *service_profile;
     unsigned flags;
     struct directory_login_facts login;
 };
 
 /* Finds the users who meet any clause that has conditions. A query that includes users of peers
- * must be by clause or by term, ascending, and without `after`, states, roles or verifiers. */
+ * must be by clause or by term, ascending, and without `after`, states, roles, verifiers,
+ * `accepts` or `except`.
+ *
+ * A query for all users (directory_terms_want_all()) costs what its page costs, unless it is by
+ * name or last seen, has a reader behind a wall, or has states while only single sign-on is
+ * allowed. */
 struct directory_index_query {
     struct directory_terms_clause clauses[DIRECTORY_INDEX_CLAUSES_MAX];
     unsigned without;   /* leaves out users with one of these flags */
@@ -98,10 +108,12 @@ struct directory_index_query {
     unsigned
         lacks_verifiers; /* SCRAM_VERIFIER_BIT()s: only users with a password but not these */
     struct directory_login_policy policy; /* for the states */
-    enum directory_index_order order;
-    /* For that order. It is called once for each match, and must not use the index. */
-    uint64_t (*rank)(const struct directory_index_facts *user, void *arg);
+    /* Leaves out the users for whose facts it returns false. It must not use the index. */
+    bool (*accepts)(const struct directory_index_facts *users, void *arg);
     void *arg;
+    char *const *except; /* leaves out these addresses */
+    size_t except_count;
+    enum directory_index_order order;
     bool is_descending;
     uint64_t start;
     size_t max;
@@ -124,6 +136,12 @@ int directory_index_search(const struct statedb_view *view,
  * by address. They include all who share a name. */
 int directory_index_namesakes(const struct statedb_view *view, struct arena *arena,
                               struct directory_index_result *ret_result);
+
+/* The same for the members of a subset that come after an address, in their order. The index
+ * follows a rule from its first use on, so the rule must outlive it. */
+int directory_index_subset(const struct statedb_view *view,
+                           const struct address_subset_rule *rule, struct span after,
+                           struct arena *arena, struct directory_index_result *ret_result);
 
 /* Reads a user that a search has found. Returns as the source does. */
 int directory_index_read(const struct statedb_view *view, struct span address,

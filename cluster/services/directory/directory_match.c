@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/util/macros.h"
 #include "base/util/mem.h"
 #include "cluster/services/directory/directory_record.h"
 #include "replication/read/read.h"
@@ -121,17 +122,29 @@ static uint64_t match_last_seen(const struct match_search *s, struct directory_r
     return record->last_seen_us;
 }
 
+/* The address matters only for the states, while only single sign-on is allowed. */
 static bool match_is_left_out(const struct directory_index_query *q,
-                              const struct directory_record *record)
+                              const struct directory_index_facts *facts, const char *address)
 {
-    const unsigned kinds = record->login.verifier_kinds;
+    const unsigned kinds = facts->login.verifier_kinds;
 
-    return (q->without_roles >> record->login.role & 1U) ||
+    return facts->flags & q->without || (q->without_roles >> facts->login.role & 1U) ||
            (q->lacks_verifiers && (kinds == 0 || !(q->lacks_verifiers & ~kinds))) ||
            (q->without_states &&
             (q->without_states >>
-                 directory_login_decide(record->login, record->address, &q->policy).state &
-             1U));
+                 directory_login_decide(facts->login, address, &q->policy).state &
+             1U)) ||
+           (q->accepts && !q->accepts(facts, q->arg));
+}
+
+/* Whether the address is among the query's first `count` exceptions. */
+static bool match_is_excepted(const struct directory_index_query *q, size_t count,
+                              const char *address)
+{
+    for (size_t i = 0; i < count; i++)
+        if (strcmp(q->except[i], address) == 0)
+            return true;
+    return false;
 }
 
 static void match_consider(struct match_search *s, size_t clause,
@@ -142,7 +155,8 @@ static void match_consider(struct match_search *s, size_t clause,
     struct match_hit hit = {
         .address = record->address, .term = "", .is_descending = q->is_descending};
 
-    if (!term || match_is_left_out(q, record))
+    if (!term || match_is_left_out(q, &record->class->facts, record->address) ||
+        match_is_excepted(q, q->except_count, record->address))
         return;
     for (size_t i = 0; i < clause; i++)
         if (directory_record_meets_all(record, &q->clauses[i]))
@@ -158,10 +172,6 @@ static void match_consider(struct match_search *s, size_t clause,
         hit.rank = 2 * clause;
     if (q->order == DIRECTORY_INDEX_BY_LAST_SEEN)
         hit.rank = match_last_seen(s, record);
-    if (q->order == DIRECTORY_INDEX_BY_RANK) {
-        const struct directory_index_facts facts = directory_record_facts(record);
-        hit.rank = q->rank(&facts, q->arg);
-    }
     if (q->order == DIRECTORY_INDEX_BY_NAME) {
         const char *name = directory_record_name(record);
         hit.term = name[0] ? name : record->address;
@@ -205,10 +215,65 @@ static void match_walk(const struct directory_table *table, struct match_search 
         for (const struct term *term = NULL; (term = term_table_next(&range));) {
             struct directory_record *record = directory_record_of(term);
             size_t probe = 0;
-            if (term->fields & c->probes[i].fields && !(record->flags & s->query->without) &&
+            if (term->fields & c->probes[i].fields &&
+                !(record->class->facts.flags & s->query->without) &&
                 directory_record_meets(record, c, &probe) == term && probe == i)
                 match_consider(s, clause, record);
         }
+    }
+}
+
+/* Whether the facts alone decide who matches, and the addresses in which order. */
+static bool match_is_by_class(const struct match_search *s)
+{
+    const struct directory_index_query *q = s->query;
+    const struct directory_terms_condition *c = q->clauses[0].first;
+
+    for (size_t i = 1; i < DIRECTORY_INDEX_CLAUSES_MAX; i++)
+        if (q->clauses[i].first)
+            return false;
+    return c && !c->next && c->count == 1 && c->probes[0].fields == DIRECTORY_TERMS_ANYONE &&
+           q->order != DIRECTORY_INDEX_BY_NAME && q->order != DIRECTORY_INDEX_BY_LAST_SEEN &&
+           !s->is_walled && !(q->without_states && q->policy.is_sso_only);
+}
+
+static void match_class(const struct directory_table *table, struct match_search *s,
+                        const struct directory_class *c)
+{
+    const struct directory_index_query *q = s->query;
+    const size_t passed = directory_class_count_until(c, q->after);
+
+    s->passed += passed;
+    s->total += c->count - passed;
+    for (size_t i = 0; i < q->except_count; i++) {
+        const struct span address = span_text(q->except[i]);
+        const struct directory_record *record = hashmap_find(&table->records, address);
+        if (record && record->class == c && !match_is_excepted(q, i, q->except[i]))
+            --*(span_compare(address, q->after) <= 0 ? &s->passed : &s->total);
+    }
+    for (size_t i = 0; i < MIN(c->count - passed, s->wanted + q->except_count); i++) {
+        const struct match_hit hit = {
+            .address = c->members[q->is_descending ? c->count - 1 - i : passed + i],
+            .term = "",
+            .is_descending = q->is_descending};
+        if (!match_is_excepted(q, q->except_count, hit.address) && !match_add_hit(s, hit))
+            break;
+    }
+}
+
+static void match_search_local(const struct directory_table *table, struct match_search *s)
+{
+    void *found = NULL;
+
+    if (!match_is_by_class(s)) {
+        for (size_t i = 0; i < DIRECTORY_INDEX_CLAUSES_MAX; i++)
+            match_walk(table, s, i);
+        return;
+    }
+    for (size_t at = 0; hashmap_next(&table->classes, &at, NULL, &found);) {
+        const struct directory_class *c = found;
+        if (!match_is_left_out(s->query, &c->facts, ""))
+            match_class(table, s, c);
     }
 }
 
@@ -222,12 +287,13 @@ void directory_match_run(const struct directory_table *table, const struct state
 
     if (query->order == DIRECTORY_INDEX_BY_CLAUSE)
         s.peers = read_peer_ids(view, arena);
-    if (query->start < hashmap_count(&table->records) + directory_remote_count(&table->remote))
-        s.wanted = query->start + query->max;
+    const size_t user_count =
+        hashmap_count(&table->records) + directory_remote_count(&table->remote);
+    if (query->start < user_count)
+        s.wanted = query->start + MIN(query->max, user_count - query->start);
     s.capacity = 2 * s.wanted + 1;
     s.hits = mem_zeroed(s.capacity, sizeof(*s.hits));
-    for (size_t i = 0; i < DIRECTORY_INDEX_CLAUSES_MAX; i++)
-        match_walk(table, &s, i);
+    match_search_local(table, &s);
     match_search_remote(table, &s);
     match_cut(&s);
     ret_result->total = s.total;

@@ -6,6 +6,7 @@
 #include "base/util/macros.h"
 #include "base/util/mem.h"
 #include "cluster/services/directory/directory_user.h"
+#include "proto/auth/address.h"
 #include "proto/rpc/object/object_rules.h"
 
 enum { RECORD_NAME_MAX = 64 }; /* bytes that decide the order */
@@ -24,17 +25,33 @@ const struct term *directory_record_next_term(const struct directory_record *rec
     return at < record->size ? (const void *)((const char *)record + at) : NULL;
 }
 
-struct directory_record *directory_record_new(const struct directory_index_user *user,
-                                              struct span address, struct arena *arena)
+static struct directory_index_facts record_facts(const struct directory_index_user *user,
+                                                 struct span address, struct arena *arena)
 {
+    const Admin__EndUser *entry = user->entry;
+
+    return (struct directory_index_facts){
+        .domain = arena_text(arena, address_domain_of(address)),
+        .ldap_directory = entry->ldap_directory,
+        .service_profile = entry->service_profile,
+        .flags = user->flags | (entry->sip_digests[0] ? 0U : DIRECTORY_INDEX_NO_SIP_PASSWORD) |
+                 (entry->home_cluster ? 0U : DIRECTORY_INDEX_NOT_HOME) |
+                 (entry->im_enabled ? 0U : DIRECTORY_INDEX_IM_OFF) |
+                 (entry->publish_phone_presence ? 0U : DIRECTORY_INDEX_NOT_PUBLISHED),
+        .login = user->login};
+}
+
+struct directory_record *directory_record_new(const struct directory_index_user *user,
+                                              struct span address, struct hashmap *classes,
+                                              struct arena *arena)
+{
+    const struct directory_index_facts facts = record_facts(user, address, arena);
     struct directory_terms terms;
     const char *name = object_rules_fold(
         span_text(directory_user_full_name(user->entry, user->person, arena)), arena);
     const size_t name_size = strnlen(name, RECORD_NAME_MAX);
-    const size_t directory_at = address.size + name_size + 2,
-                 directory_size = strlen(user->entry->ldap_directory) + 1;
-    size_t at = record_padded(offsetof(struct directory_record, address) + directory_at +
-                              directory_size);
+    size_t at = record_padded(offsetof(struct directory_record, address) + address.size +
+                              name_size + 2);
     size_t size = at;
 
     directory_terms_of_local(user->entry, user->person, arena, &terms);
@@ -43,12 +60,9 @@ struct directory_record *directory_record_new(const struct directory_index_user 
     struct directory_record *record = mem_zeroed(1, size);
     record->size = (uint32_t)size;
     record->terms_at = (uint32_t)at;
-    record->flags =
-        user->flags | (user->entry->sip_digests[0] ? 0U : DIRECTORY_INDEX_NO_SIP_PASSWORD);
-    record->login = user->login;
+    record->class = directory_class_for(classes, &facts);
     memcpy(record->address, address.ptr, address.size);
     memcpy(record->address + address.size + 1, name, name_size);
-    memcpy(record->address + directory_at, user->entry->ldap_directory, directory_size);
     for (size_t i = 0; i < terms.count; i++) {
         struct term *term = (void *)((char *)record + at);
         term->offset = (uint32_t)at;
@@ -115,21 +129,7 @@ const struct term *directory_record_meets_all(const struct directory_record *rec
     return directory_record_meets(record, clause->first, &probe);
 }
 
-static const char *record_next_text(const char *text)
-{
-    return text + strlen(text) + 1;
-}
-
 const char *directory_record_name(const struct directory_record *record)
 {
-    return record_next_text(record->address);
-}
-
-struct directory_index_facts directory_record_facts(const struct directory_record *record)
-{
-    return (struct directory_index_facts){.address = record->address,
-                                          .ldap_directory =
-                                              record_next_text(directory_record_name(record)),
-                                          .flags = record->flags,
-                                          .login = record->login};
+    return record->address + strlen(record->address) + 1;
 }

@@ -4,23 +4,23 @@
  * Pure. */
 #pragma once
 
+#include "cluster/services/directory/directory_class.h"
 #include "cluster/services/directory/directory_index.h"
 #include "cluster/services/directory/term_table.h"
 
-/* One allocation: this, the address, the name in lower case, the LDAP directory,
- * and the aligned terms. */
+/* One allocation: this, the address, the name in lower case, and the aligned terms. */
 struct directory_record {
     uint64_t last_seen_us; /* UINT64_MAX: it has a session */
+    struct directory_class *class;
     uint32_t size, terms_at;
-    unsigned flags;
-    struct directory_login_facts login;
     bool has_last_seen; /* it is read when a search needs it */
     char address[];
 };
 
-/* Free it with free(). The arena is scratch space. */
+/* Free it with free(). The caller adds it to its class. The arena is scratch space. */
 struct directory_record *directory_record_new(const struct directory_index_user *user,
-                                              struct span address, struct arena *arena);
+                                              struct span address, struct hashmap *classes,
+                                              struct arena *arena);
 
 /* The record that contains the term. */
 struct directory_record *directory_record_of(const struct term *term);
@@ -31,8 +31,6 @@ const struct term *directory_record_next_term(const struct directory_record *rec
 
 /* The beginning of the full name, in lower case; it may be empty. */
 const char *directory_record_name(const struct directory_record *record);
-
-struct directory_index_facts directory_record_facts(const struct directory_record *record);
 
 /* The record may be NULL. */
 void directory_record_forget_last_seen(struct directory_record *record);

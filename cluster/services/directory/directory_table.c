@@ -45,7 +45,8 @@ void directory_table_put(struct directory_table *table, struct span address,
 {
     struct directory_record *former = hashmap_find(&table->records, address);
     struct directory_record *record =
-        user && !user->peer ? directory_record_new(user, address, arena) : NULL;
+        user && !user->peer ? directory_record_new(user, address, &table->classes, arena)
+                            : NULL;
     const struct term *term = NULL;
 
     if (user && user->peer)
@@ -58,10 +59,15 @@ void directory_table_put(struct directory_table *table, struct span address,
         free(record);
         return;
     }
-    if (former)
-        directory_census_count(&table->census, address, former->login, DIRECTORY_CENSUS_REMOVE);
-    if (record)
-        directory_census_count(&table->census, address, record->login, DIRECTORY_CENSUS_ADD);
+    if (record) { /* first, so that a class that both have stays */
+        directory_class_add(record->class, record->address);
+        directory_census_count(&table->census, address, user->login, DIRECTORY_CENSUS_ADD);
+    }
+    if (former) {
+        directory_census_count(&table->census, address, former->class->facts.login,
+                               DIRECTORY_CENSUS_REMOVE);
+        directory_class_remove(&table->classes, former->class, former->address);
+    }
     while (former && (term = directory_record_next_term(former, term)))
         term_table_remove(&table->terms, term);
     free(hashmap_remove(&table->records, address));
@@ -77,6 +83,7 @@ void directory_table_clear(struct directory_table *table)
     for (size_t at = 0; hashmap_next(&table->records, &at, NULL, &record);)
         free(record);
     hashmap_done(&table->records);
+    directory_class_clear(&table->classes);
     hashmap_done(&table->shared_stems);
     directory_census_done(&table->census);
     term_table_done(&table->terms);

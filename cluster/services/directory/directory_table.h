@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The content of the directory index: the users' records, their terms and their census.
+/* The content of the directory index: the users' records, their terms, classes and census.
  *
  * Pure; initialize to zero. */
 #pragma once
@@ -11,6 +11,7 @@
 
 struct directory_table {
     struct hashmap records;      /* struct directory_record by address */
+    struct hashmap classes;      /* directory_class.h */
     struct hashmap shared_stems; /* those that two users have, or have had */
     struct directory_census census;
     struct term_table terms;

@@ -8,93 +8,64 @@
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/directory/directory_domain.h"
 #include "cluster/services/directory/directory_index.h"
-#include "cluster/services/directory/directory_user.h"
 #include "cluster/services/ldap/ldap_auth.h"
-#include "proto/auth/address.h"
+#include "cluster/services/object/object_store.h"
 #include "proto/auth/verifier_record.h"
 #include "proto/rpc/object/kinds_oauth.h"
 #include "replication/read/read.h"
 #include "replication/replica.h"
 
-/* The affected users of one domain. */
-struct lockout {
-    size_t count;
-    const char *example;
-};
-
-struct lockout_domain {
-    bool has_scram;
-    struct lockout by_plain; /* users who need PLAIN while it is off */
-};
-
-struct lockout_scan {
+struct plain_domain {
     const struct statedb_view *view;
-    struct arena arena;
-    struct directory_domain_list names;
-    struct lockout_domain *domains; /* parallel to names */
-    const char *directory;          /* the last LDAP user's; uses_ldap caches its setting */
-    bool uses_ldap;
+    const char *name;
+    bool has_scram;
 };
 
-static void lockout_add(struct lockout_scan *scan, struct lockout *lockout, const char *address)
+static bool oauth_check_needs_plain(const struct directory_index_facts *users, void *arg)
 {
-    if (lockout->count++ == 0)
-        lockout->example = arena_text(&scan->arena, span_text(address));
-}
+    const struct plain_domain *domain = arg;
 
-static void lockout_scan_user(struct lockout_scan *scan, const Admin__EndUser *user)
-{
-    if (user->ldap_directory[0] && strcmp(user->ldap_directory, scan->directory) != 0) {
-        scan->directory = arena_text(&scan->arena, span_text(user->ldap_directory));
-        scan->uses_ldap = ldap_auth_is_enabled(scan->view, scan->directory);
-    }
-    const bool uses_ldap = user->ldap_directory[0] && scan->uses_ldap;
-    for (size_t i = 0; directory_user_has_im(user) && i < scan->names.count; i++) {
-        struct lockout_domain *domain = &scan->domains[i];
-        if (!span_is(address_domain_of(span_text(user->address)), scan->names.names[i]))
-            continue;
-        if (uses_ldap || !domain->has_scram)
-            lockout_add(scan, &domain->by_plain, user->address);
-    }
-}
-
-/* Returns whether there was anything to report. */
-static bool lockout_report(struct check_report *c, struct lockout_scan *scan, size_t n)
-{
-    const struct lockout_domain *domain = &scan->domains[n];
-    const char *name = scan->names.names[n];
-    if (domain->by_plain.count)
-        check_report_add(c, "auth.plain", CHECK_REPORT_WARN,
-                         "presencectl setting set auth.plain true",
-                         "%s offers no PLAIN, so some users cannot log in to XMPP with a "
-                         "password: %zu, such as %s",
-                         name, domain->by_plain.count, domain->by_plain.example);
-    return domain->by_plain.count > 0;
+    return strcmp(users->domain, domain->name) == 0 &&
+           (!domain->has_scram || (users->ldap_directory[0] &&
+                                   ldap_auth_is_enabled(domain->view, users->ldap_directory)));
 }
 
 static void oauth_check_mechanisms(struct check_report *c, const struct statedb_view *view,
                                    bool has_plain, bool has_scram)
 {
-    struct lockout_scan scan = {.view = view, .directory = ""};
-    scan.names = directory_domain_all(view, &scan.arena);
-    scan.domains = arena_zeroed(&scan.arena, scan.names.count * sizeof(*scan.domains));
-    for (size_t i = 0; i < scan.names.count; i++)
-        scan.domains[i].has_scram =
-            has_scram && !directory_domain_uses_ldap(view, span_text(scan.names.names[i]));
-    int rc = 0;
-    if (!has_plain)
-        DIRECTORY_USER_EACH (user, view, SPAN(""), &rc)
-            lockout_scan_user(&scan, user);
+    CLEANUP(arena_done) struct arena arena = {0};
+    const struct directory_domain_list domains = directory_domain_all(view, &arena);
+    struct plain_domain domain = {.view = view};
+    struct directory_index_query query = {
+        .without = DIRECTORY_INDEX_REMOTE | DIRECTORY_INDEX_DISABLED |
+                   DIRECTORY_INDEX_NOT_HOME | DIRECTORY_INDEX_IM_OFF,
+        .accepts = oauth_check_needs_plain,
+        .arg = &domain,
+        .max = 1};
     bool has_findings = false;
-    for (size_t i = 0; i < scan.names.count; i++)
-        has_findings |= lockout_report(c, &scan, i);
+    int rc = 0;
+
+    directory_terms_want_all(query.clauses, &arena);
+    for (size_t i = 0; !has_plain && rc == 0 && i < domains.count; i++) {
+        struct directory_index_result users;
+        domain.name = domains.names[i];
+        domain.has_scram =
+            has_scram && !directory_domain_uses_ldap(view, span_text(domain.name));
+        rc = directory_index_search(view, &query, &arena, &users);
+        has_findings |= users.count > 0;
+        if (users.count > 0)
+            check_report_add(c, "auth.plain", CHECK_REPORT_WARN,
+                             "presencectl setting set auth.plain true",
+                             "%s offers no PLAIN, so some users cannot log in to XMPP with a "
+                             "password: %zu, such as %.*s",
+                             domain.name, (size_t)users.total, SPAN_ARG(users.addresses[0]));
+    }
     if (rc < 0)
         check_report_add(c, "auth.mechanisms", CHECK_REPORT_FAIL, NULL,
                          "the users cannot be read: %s", err_name(rc));
     else if (!has_findings)
         check_report_add(c, "auth.mechanisms", CHECK_REPORT_PASS, NULL,
                          "the offered SASL mechanisms lock out no user");
-    arena_done(&scan.arena);
 }
 
 static void oauth_check_verifiers(struct check_report *c, const struct statedb_view *view,

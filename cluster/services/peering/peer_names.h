@@ -3,7 +3,7 @@
  * the accounts that a peer has too, under another address. In a full mesh, every such pair is
  * found by both of its clusters.
  *
- * Threads: the check thread; it reads every local user. */
+ * Threads: the check thread. */
 #pragma once
 
 struct check_report;

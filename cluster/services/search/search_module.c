@@ -15,6 +15,7 @@
 #include "proto/rpc/rpc_message.h"
 #include "replication/config_watch.h"
 #include "replication/read/read.h"
+#include "replication/read/read_object.h"
 #include "replication/read/read_peer.h"
 #include "replication/replica.h"
 
@@ -53,6 +54,14 @@ static const Store__Person *search_copy_person(const Store__Person *person, stru
     return (const Store__Person *)copy;
 }
 
+static bool search_has_line(const struct statedb_view *view, struct span address)
+{
+    READ_EACH (read_object_indexed, it, view, READ_OBJECT_LINE, READ_OBJECT_LINE_USER, address,
+               NULL)
+        return true;
+    return false;
+}
+
 static int search_read(const struct statedb_view *view, struct span address,
                        struct arena *arena, struct directory_index_user *ret_user)
 {
@@ -72,6 +81,8 @@ static int search_read(const struct statedb_view *view, struct span address,
     rc = directory_user_of_account(view, address, account, arena, &ret_user->entry);
     if (rc == 1) {
         ret_user->login = directory_login_facts(ret_user->entry, account);
+        if (ret_user->entry->publish_phone_presence && !search_has_line(view, address))
+            ret_user->flags |= DIRECTORY_INDEX_NO_LINE;
         ret_user->person =
             directory_profile_person(view, ret_user->entry, ret_user->person, arena);
     }

@@ -8,6 +8,7 @@
 #include "base/util/mem.h"
 #include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/core/services_context.h"
+#include "cluster/services/directory/directory_index.h"
 #include "cluster/services/directory/directory_user.h"
 #include "cluster/services/http/http_client.h"
 #include "cluster/services/oauth/oauth_keys.h"
@@ -117,6 +118,26 @@ static void sso_check_options(struct check_report *c, const Admin__IdentityProvi
                          provider->name);
 }
 
+static void sso_check_recovery(struct check_report *c, const struct statedb_view *view,
+                               struct arena *arena)
+{
+    struct directory_index_query admins = {.without = DIRECTORY_INDEX_REMOTE |
+                                                      DIRECTORY_INDEX_DISABLED,
+                                           .without_roles = ~(1U << RPC_ROLE_ADMIN),
+                                           .max = SIZE_MAX};
+    struct directory_index_result found;
+
+    directory_terms_want_all(admins.clauses, arena);
+    if (directory_index_search(view, &admins, arena, &found) < 0)
+        return;
+    for (size_t i = 0; i < found.count; i++)
+        if (sso_site_is_recovery_user(view, found.addresses[i]))
+            return;
+    check_report_add(c, "sso.recovery", CHECK_REPORT_WARN,
+                     "presencectl user add USER; presencectl user role USER admin",
+                     "no admin has a local password for the recovery login");
+}
+
 void sso_check_run(struct check_report *c)
 {
     CLEANUP(arena_wipe) struct arena arena = {0};
@@ -139,14 +160,8 @@ void sso_check_run(struct check_report *c)
         check_report_add(c, "sso.oauth", CHECK_REPORT_WARN,
                          "presencectl setting set oauth.enabled true",
                          "OAuth is disabled, so no client uses single sign-on");
-    if (!settings->console || !settings->recovery_login)
-        return;
-    DIRECTORY_USER_EACH (user, view, SPAN(""), NULL)
-        if (sso_site_is_recovery_user(view, span_text(user->address)))
-            return;
-    check_report_add(c, "sso.recovery", CHECK_REPORT_WARN,
-                     "presencectl user add USER; presencectl user role USER admin",
-                     "no admin has a local password for the recovery login");
+    if (settings->console && settings->recovery_login)
+        sso_check_recovery(c, view, &arena);
 }
 
 /* ---- OpenID Connect discovery ----------------------------------------------------------- */

@@ -2,7 +2,6 @@
 #include "cluster/services/sso/sso_only.h"
 
 #include "base/util/cleanup.h"
-#include "base/util/hashmap.h"
 #include "base/util/utf8.h"
 #include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/core/services_context.h"
@@ -52,12 +51,9 @@ bool sso_only_refuses(const Admin__SingleSignOn *sso, const char *address, bool 
 struct lockout_scan {
     const struct statedb_view *view;
     const Admin__SingleSignOn *sso;
-    uint8_t sso_field;    /* as in directory_login_policy */
-    bool has_telephony;   /* whose tokens may come from single sign-on */
-    struct hashmap binds; /* a bool for each LDAP directory: whether it checks passwords */
-    struct arena *arena;
-    uint64_t counts[LOCKOUT_NOTHING];
-    struct strbuf firsts[LOCKOUT_NOTHING]; /* the lowest address of each */
+    uint8_t sso_field;  /* as in directory_login_policy */
+    bool has_telephony; /* whose tokens may come from single sign-on */
+    enum lockout_loss wanted;
 };
 
 bool sso_only_is_matched(const Admin__IdentityProvider *provider, const Admin__EndUser *user)
@@ -70,26 +66,12 @@ bool sso_only_is_matched(const Admin__IdentityProvider *provider, const Admin__E
            user->user_principal_name[0];
 }
 
-static bool lockout_has_bind(struct lockout_scan *scan, const char *directory)
-{
-    bool *has_bind = hashmap_find(&scan->binds, span_text(directory));
-
-    if (!has_bind) {
-        has_bind = arena_zeroed(scan->arena, sizeof(*has_bind));
-        *has_bind = ldap_auth_is_enabled(scan->view, directory);
-        (void)hashmap_set(&scan->binds, span_text(directory), has_bind);
-    }
-    return *has_bind;
-}
-
-static enum lockout_loss lockout_loss_of(struct lockout_scan *scan,
+static enum lockout_loss lockout_loss_of(const struct lockout_scan *scan,
                                          const struct directory_index_facts *user)
 {
-    if (lockout_is_recovery_user(scan->sso, user->address))
-        return LOCKOUT_NOTHING;
     const bool has_password =
         user->login.verifier_kinds ||
-        (user->ldap_directory[0] && lockout_has_bind(scan, user->ldap_directory));
+        (user->ldap_directory[0] && ldap_auth_is_enabled(scan->view, user->ldap_directory));
     if (has_password && !scan->has_telephony && !(user->login.sso_fields & scan->sso_field))
         return LOCKOUT_EVERYTHING;
     if (has_password && user->login.role != RPC_ROLE_UNSET &&
@@ -100,47 +82,27 @@ static enum lockout_loss lockout_loss_of(struct lockout_scan *scan,
     return has_password ? LOCKOUT_PASSWORD : LOCKOUT_NOTHING;
 }
 
-static uint64_t lockout_count(const struct directory_index_facts *user, void *arg)
+static bool lockout_is_wanted(const struct directory_index_facts *users, void *arg)
 {
-    struct lockout_scan *scan = arg;
-    const enum lockout_loss loss = lockout_loss_of(scan, user);
-
-    if (loss != LOCKOUT_NOTHING &&
-        (scan->counts[loss]++ == 0 || strcmp(user->address, scan->firsts[loss].data) < 0)) {
-        strbuf_clear(&scan->firsts[loss]);
-        strbuf_add_text(&scan->firsts[loss], user->address);
-    }
-    return loss;
+    const struct lockout_scan *scan = arg;
+    return lockout_loss_of(scan, users) == scan->wanted;
 }
 
-/* Finds the first users in the order of their losses. */
-static int lockout_scan_users(struct lockout_scan *scan,
-                              struct directory_index_result *ret_found)
+static struct lockout_scan lockout_scan_new(const struct statedb_view *view,
+                                            const Admin__SingleSignOn *sso, struct arena *arena)
 {
-    struct directory_index_query query = {.without =
-                                              DIRECTORY_INDEX_REMOTE | DIRECTORY_INDEX_DISABLED,
-                                          .order = DIRECTORY_INDEX_BY_RANK,
-                                          .rank = lockout_count,
-                                          .arg = scan,
-                                          .max = LOCKOUTS_MAX};
+    struct lockout_scan scan = {.view = view,
+                                .sso = sso,
+                                .has_telephony =
+                                    object_store_any(view, &kinds_telephony_cluster) == 1};
     const Admin__IdentityProvider *provider = NULL;
     struct cluster_settings settings;
 
-    cluster_settings_get(&settings, scan->view);
-    if (settings.oauth_enabled && scan->sso->provider[0] &&
-        OBJECT_READ(scan->view, kinds_sso_provider, span_text(scan->sso->provider), scan->arena,
-                    &provider) == 1)
-        scan->sso_field = directory_login_field_bit(provider->user_field);
-    scan->has_telephony = object_store_any(scan->view, &kinds_telephony_cluster) == 1;
-    directory_terms_want_all(query.clauses, scan->arena);
-    return directory_index_search(scan->view, &query, scan->arena, ret_found);
-}
-
-static void lockout_scan_done(struct lockout_scan *scan)
-{
-    hashmap_done(&scan->binds);
-    for (size_t i = 0; i < LOCKOUT_NOTHING; i++)
-        strbuf_done(&scan->firsts[i]);
+    cluster_settings_get(&settings, view);
+    if (settings.oauth_enabled && sso->provider[0] &&
+        OBJECT_READ(view, kinds_sso_provider, span_text(sso->provider), arena, &provider) == 1)
+        scan.sso_field = directory_login_field_bit(provider->user_field);
+    return scan;
 }
 
 /* NULL after a store error. */
@@ -148,27 +110,34 @@ static Admin__Lockouts *lockout_list(const struct statedb_view *view,
                                      const Admin__SingleSignOn *sso, struct arena *arena)
 {
     CLEANUP(strbuf_done) struct strbuf summary = {0};
-    CLEANUP(lockout_scan_done)
-    struct lockout_scan scan = {.view = view, .sso = sso, .arena = arena};
+    struct lockout_scan scan = lockout_scan_new(view, sso, arena);
+    struct directory_index_query query = {.without =
+                                              DIRECTORY_INDEX_REMOTE | DIRECTORY_INDEX_DISABLED,
+                                          .accepts = lockout_is_wanted,
+                                          .arg = &scan,
+                                          .except = sso->recovery_users,
+                                          .except_count = sso->n_recovery_users};
     Admin__Lockouts *list = RPC_MESSAGE_NEW(arena, admin__lockouts);
-    struct directory_index_result found;
 
-    if (lockout_scan_users(&scan, &found) < 0)
-        return NULL;
+    directory_terms_want_all(query.clauses, arena);
     list->users = arena_zeroed(arena, LOCKOUTS_MAX * sizeof(void *));
-    for (size_t i = 0; i < LOCKOUT_NOTHING; i++) {
-        const uint64_t count = scan.counts[i];
-        list->total += count;
-        if (count)
-            strbuf_printf(&summary, "%s%.40s", summary.size ? "; " : "", scan.firsts[i].data);
-        if (count > 1)
-            strbuf_printf(&summary, " and %llu more", (unsigned long long)count - 1);
-        if (count)
-            strbuf_printf(&summary, " would lose %s", lockout_losses[i].text);
-        for (size_t k = 0; k < count && list->n_users < found.count; k++) {
+    for (; scan.wanted < LOCKOUT_NOTHING; scan.wanted++) {
+        struct directory_index_result found;
+        query.max = LOCKOUTS_MAX - list->n_users + 1; /* the summary names the first */
+        if (directory_index_search(view, &query, arena, &found) < 0)
+            return NULL;
+        if (found.count == 0)
+            continue;
+        list->total += found.total;
+        strbuf_printf(&summary, "%s%.40s", summary.size ? "; " : "",
+                      arena_text(arena, found.addresses[0]));
+        if (found.total > 1)
+            strbuf_printf(&summary, " and %llu more", (unsigned long long)found.total - 1);
+        strbuf_printf(&summary, " would lose %s", lockout_losses[scan.wanted].text);
+        for (size_t i = 0; i < found.count && list->n_users < LOCKOUTS_MAX; i++) {
             Admin__Lockout *row = RPC_MESSAGE_NEW(arena, admin__lockout);
-            row->user = arena_text(arena, found.addresses[list->n_users]);
-            row->loses = UNCONST(lockout_losses[i].code);
+            row->user = arena_text(arena, found.addresses[i]);
+            row->loses = UNCONST(lockout_losses[scan.wanted].code);
             list->users[list->n_users++] = row;
         }
     }

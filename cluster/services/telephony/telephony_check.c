@@ -5,8 +5,10 @@
 
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
+#include "base/util/macros.h"
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/core/services_context.h"
+#include "cluster/services/directory/directory_index.h"
 #include "cluster/services/directory/directory_user.h"
 #include "cluster/services/telephony/service_profile.h"
 #include "replication/replica.h"
@@ -22,6 +24,29 @@ void telephony_check_count(struct telephony_check_tally *tally, const char *name
     (void)snprintf(tally->names + size, sizeof(tally->names) - size, "%s%s", size ? ", " : "",
                    name);
     tally->named_count++;
+}
+
+int telephony_check_select(const struct statedb_view *view,
+                           const struct directory_index_query *filters,
+                           struct telephony_check_tally *ret_tally)
+{
+    CLEANUP(arena_wipe) struct arena arena = {0};
+    struct directory_index_query query = *filters;
+    struct directory_index_result found;
+
+    query.without |= DIRECTORY_INDEX_REMOTE | DIRECTORY_INDEX_DISABLED;
+    query.max = TALLY_NAMES_MAX;
+    directory_terms_want_all(query.clauses, &arena);
+    *ret_tally = (struct telephony_check_tally){0};
+    int rc = directory_index_search(view, &query, &arena, &found);
+    for (size_t i = 0; rc >= 0 && i < found.count; i++) {
+        Admin__EndUser *user = NULL;
+        rc = directory_user_by_address(view, found.addresses[i], &arena, &user);
+        if (rc == 1)
+            telephony_check_count(ret_tally, user->name);
+    }
+    ret_tally->count = found.total;
+    return MIN(rc, 0);
 }
 
 size_t telephony_check_report(struct check_report *c, const char *id,
@@ -45,13 +70,20 @@ void telephony_check_listeners(struct check_report *c)
                          "%s", warning);
 }
 
-static bool telephony_check_has_server(const Admin__EndUser *user,
-                                       Admin__ServiceProfile **profiles, size_t count)
+struct telephony_check_profiles {
+    Admin__ServiceProfile **at;
+    size_t count;
+};
+
+static bool telephony_check_lacks_server(const struct directory_index_facts *users, void *arg)
 {
-    for (size_t i = 0; i < count; i++)
-        if (profiles[i]->im_primary[0] && strcmp(profiles[i]->name, user->service_profile) == 0)
-            return true;
-    return false;
+    const struct telephony_check_profiles *profiles = arg;
+
+    for (size_t i = 0; i < profiles->count; i++)
+        if (profiles->at[i]->im_primary[0] &&
+            strcmp(profiles->at[i]->name, users->service_profile) == 0)
+            return false;
+    return true;
 }
 
 void telephony_check_users(struct check_report *c)
@@ -60,9 +92,8 @@ void telephony_check_users(struct check_report *c)
     const struct statedb_view *view = replica_view(services->replica);
     CLEANUP(arena_done) struct arena arena = {0};
     struct service_profile_servers servers = {0};
-    Admin__ServiceProfile **profiles = NULL;
-    size_t profile_count = 0;
-    size_t count = 0;
+    struct telephony_check_profiles profiles = {0};
+    struct telephony_check_tally all = {0};
     struct telephony_check_tally im_enabled = {0};
     struct telephony_check_tally without_server = {0};
     if (services->node->kind != NODE_CONFIG_TELEPHONY)
@@ -70,17 +101,23 @@ void telephony_check_users(struct check_report *c)
     int rc = service_profile_im_servers(view, NULL, false, &arena, &servers);
     const bool has_default = servers.count > 0; /* with an IM server */
     if (rc == 0)
-        rc = OBJECT_ALL(view, kinds_telephony_profile, &arena, &profiles, &profile_count);
+        rc = OBJECT_ALL(view, kinds_telephony_profile, &arena, &profiles.at, &profiles.count);
     if (rc == 0)
-        DIRECTORY_USER_EACH (user, view, SPAN(""), &rc) {
-            if (!user->home_cluster || user->disabled)
-                continue;
-            count++;
-            if (user->im_enabled)
-                telephony_check_count(&im_enabled, user->name);
-            if (!has_default && !telephony_check_has_server(user, profiles, profile_count))
-                telephony_check_count(&without_server, user->name);
-        }
+        rc = telephony_check_select(
+            view, &(struct directory_index_query){.without = DIRECTORY_INDEX_NOT_HOME}, &all);
+    if (rc == 0)
+        rc = telephony_check_select(
+            view,
+            &(struct directory_index_query){.without = DIRECTORY_INDEX_NOT_HOME |
+                                                       DIRECTORY_INDEX_IM_OFF},
+            &im_enabled);
+    if (rc == 0 && !has_default)
+        rc = telephony_check_select(
+            view,
+            &(struct directory_index_query){.without = DIRECTORY_INDEX_NOT_HOME,
+                                            .accepts = telephony_check_lacks_server,
+                                            .arg = &profiles},
+            &without_server);
     if (rc < 0) {
         check_report_add(c, "telephony.users", CHECK_REPORT_FAIL, "see the log",
                          "the store cannot be read: %s", err_name(rc));
@@ -97,5 +134,5 @@ void telephony_check_users(struct check_report *c)
         "NAME --default");
     if (wrong == 0)
         check_report_add(c, "telephony.users", CHECK_REPORT_PASS, NULL,
-                         "all %zu home users are sent to a central cluster for IM", count);
+                         "all %zu home users are sent to a central cluster for IM", all.count);
 }

@@ -4,6 +4,9 @@
 
 #include "cluster/services/core/check_report.h"
 
+struct directory_index_query;
+struct statedb_view;
+
 enum { TELEPHONY_CHECK_NAMES_SIZE = 160 };
 
 /* Users who share a problem: their number and the first few names. Initialize to zero. */
@@ -13,6 +16,12 @@ struct telephony_check_tally {
 };
 
 void telephony_check_count(struct telephony_check_tally *tally, const char *name);
+
+/* Tallies the enabled local users whom the query's filters leave. Returns 0 or a storage error.
+ */
+int telephony_check_select(const struct statedb_view *view,
+                           const struct directory_index_query *filters,
+                           struct telephony_check_tally *ret_tally);
 
 /* Adds a warning "PLACE: N users PROBLEM: names", unless the tally is empty. Returns its count.
  */

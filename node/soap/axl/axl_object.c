@@ -286,12 +286,6 @@ static void axl_listed(struct axl_call *call)
     axl_record_list_finish(call->state);
 }
 
-static void axl_list_all(struct axl_call *call)
-{
-    const struct axl_entity *entity = call->entity;
-    axl_object_walk(call, entity->kind, axl_list_object, axl_listed);
-}
-
 static void axl_list(struct axl_call *call, const struct axl_entity *entity)
 {
     struct axl_list *list = axl_record_list_begin(call);
@@ -299,9 +293,9 @@ static void axl_list(struct axl_call *call, const struct axl_entity *entity)
         return;
     call->state = list;
     if (entity->kind == &kinds_directory_user)
-        axl_user_list_find(call, axl_list_object, axl_listed, axl_list_all);
+        axl_user_list_find(list, axl_list_object, axl_listed);
     else
-        axl_list_all(call);
+        axl_object_walk(call, entity->kind, axl_list_object, axl_listed);
 }
 
 static void axl_update(struct axl_call *call, const struct axl_entity *entity)

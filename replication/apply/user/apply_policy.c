@@ -140,6 +140,14 @@ void apply_policy_mark(struct apply *a, struct span user)
         policy_store(a, user, UNCONST(&standard));
 }
 
+void apply_policy_announce(struct apply *a, struct span owner)
+{
+    if (!apply_has_level(a, LEVEL_KEPT_MESSAGES))
+        return;
+    policy_key(a, owner);
+    apply_put_bytes(a, KEYSPACE_MENTIONS, SPAN(""));
+}
+
 Store__ArchivePolicy__Kind apply_policy_of(struct apply *a, struct span user)
 {
     const Store__CountersRow *counters = apply_counters(a, user);

@@ -20,6 +20,11 @@ void apply_policy_hold(struct apply *a, struct span user, const Store__ArchivePo
 /* Marks the user as a possible exception, so that retention checks the user's policy. */
 void apply_policy_mark(struct apply *a, struct span user);
 
+/* Writes the index row of a user or room again. From LEVEL_KEPT_MESSAGES on, that row is
+ * written whenever read_account_is_exception() may become true, so that an observer need watch
+ * no other. */
+void apply_policy_announce(struct apply *a, struct span owner);
+
 /* The user's effective policy; STANDARD if none is set. */
 Store__ArchivePolicy__Kind apply_policy_of(struct apply *a, struct span user);
 

@@ -103,6 +103,7 @@ static void retention_keep(struct apply *a, struct span user,
     added->until_index = a->index;
     added->until_us = a->stamp_us;
     apply_policy_mark(a, user);
+    apply_policy_announce(a, user);
     Store__CountersRow *counters = apply_counters(a, user);
     retention_append(a, counters, added);
     counters->has_own_expiry = true;

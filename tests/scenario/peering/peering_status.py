@@ -89,6 +89,7 @@ def a_directory_uri_of_two_clusters_is_found():
         blocked.cut()
     east.ctl("user", "add", "--entry", "kim1", "--directory-uri", "Kim@corp.example")
     west.ctl("user", "add", "--entry", "kim2", "--directory-uri", "kim@corp.example")
+    expect("users.peers" not in findings(east, "users"))  # so the peer's entry must cause it
     for blocked in (link(east, west), link(west, east)):
         blocked.heal()
     for node in (east, west):

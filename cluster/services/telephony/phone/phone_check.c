@@ -153,38 +153,29 @@ static void phone_check_plain_clients(struct check_report *c, const struct state
 
 /* ---- The trunk -------------------------------------------------------------------------- */
 
-struct publishing_census {
-    const struct statedb_view *view;
-    size_t count;
-    struct telephony_check_tally without_line;
-};
-
-static void publishing_census_add(struct publishing_census *census, const Admin__EndUser *user)
+static bool phone_check_lacks_line(const struct directory_index_facts *users, void *arg)
 {
-    CLEANUP(arena_done) struct arena arena = {0};
-
-    if (!user->publish_phone_presence || user->disabled)
-        return;
-    census->count++;
-    if (phone_line_by_user(census->view, span_text(user->address), &arena).count == 0)
-        telephony_check_count(&census->without_line, user->name);
+    (void)arg;
+    return users->flags & DIRECTORY_INDEX_NO_LINE;
 }
 
 static void phone_check_trunk(struct check_report *c, const struct statedb_view *view,
                               struct arena *arena)
 {
-    struct publishing_census census = {.view = view};
+    const struct directory_index_query published = {.without = DIRECTORY_INDEX_NOT_PUBLISHED},
+                                       lineless = {.accepts = phone_check_lacks_line};
+    struct telephony_check_tally publishing = {0}, without_line = {0};
     Admin__SipTrunk *trunk = NULL;
 
-    DIRECTORY_USER_EACH (user, view, SPAN(""), NULL)
-        publishing_census_add(&census, user);
-    (void)telephony_check_report(c, "phone.lines", &census.without_line,
-                                 "this telephony cluster",
+    if (telephony_check_select(view, &published, &publishing) < 0 ||
+        telephony_check_select(view, &lineless, &without_line) < 0)
+        return;
+    (void)telephony_check_report(c, "phone.lines", &without_line, "this telephony cluster",
                                  "with publish_phone_presence but without a line",
                                  "presencectl line add NUMBER --user USER");
     if (OBJECT_FIND(view, kinds_phone_trunk, "is_publish_trunk", SPAN("true"), arena, &trunk) !=
         1) {
-        if (census.count > 0)
+        if (publishing.count > 0)
             check_report_add(
                 c, "phone.trunk", CHECK_REPORT_WARN,
                 "presencectl trunk add NAME --destination NODE --publish",

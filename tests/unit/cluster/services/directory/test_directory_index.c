@@ -2,6 +2,7 @@
 #include "tests/support/unit.h"
 
 #include "base/util/cleanup.h"
+#include "cluster/services/directory/archive_policy.h"
 #include "cluster/services/directory/directory_index.h"
 #include "cluster/services/directory/directory_user.h"
 #include "replication/read/read_node.h"
@@ -291,29 +292,141 @@ static void users_who_share_a_name_are_namesakes(void **state)
     assert_string_equal(namesakes(""), "");
 }
 
-static uint64_t rank_synced_first(const struct directory_index_facts *user, void *arg)
+static bool is_local_user(const struct directory_index_facts *users, void *arg)
 {
     ++*(size_t *)arg;
-    assert_string_equal(user->ldap_directory,
-                        strcmp(user->address, STORE_BOB) == 0 ? "corp" : "");
-    return user->ldap_directory[0] ? 0 : 1;
+    assert_string_equal(users->domain, "demo.example");
+    return !users->ldap_directory[0];
 }
 
-static void a_rank_sees_each_user_once_and_sorts_them(void **state)
+/* A second condition that all meet has the search visit each user. */
+static void expect_the_same_from_a_walk(struct directory_index_query query)
+{
+    struct directory_index_result by_class, by_walk;
+
+    directory_terms_want_all(query.clauses, &store.arena);
+    assert_int_equal(
+        directory_index_search(store_view(&store), &query, &store.arena, &by_class), 0);
+    directory_terms_want_all(query.clauses, &store.arena);
+    assert_int_equal(directory_index_search(store_view(&store), &query, &store.arena, &by_walk),
+                     0);
+    assert_string_equal(names_of(&by_class), names_of(&by_walk));
+    assert_int_equal(by_class.total, by_walk.total);
+    assert_int_equal(by_class.passed, by_walk.passed);
+}
+
+static void expect_the_same_pages(void)
+{
+    char *const except[] = {
+        store_text(&store, "u13@demo.example"), store_text(&store, "bob@demo.example"),
+        store_text(&store, "u13@demo.example"), store_text(&store, "nobody@demo.example")};
+    size_t count = 0;
+
+    for (unsigned n = 0; n < 32 * 3 * 4; n++)
+        expect_the_same_from_a_walk((struct directory_index_query){
+            .is_descending = n & 1,
+            .after = n & 2 ? SPAN("bob@demo.example") : SPAN(""),
+            .accepts = n & 4 ? is_local_user : NULL,
+            .arg = &count,
+            .except = except,
+            .except_count = n & 8 ? COUNT_OF(except) : 0,
+            .order = n & 16 ? DIRECTORY_INDEX_BY_TERM : DIRECTORY_INDEX_BY_ADDRESS,
+            .start = (uint64_t[]){0, 3, 22}[n / 32 % 3],
+            .max = (size_t[]){0, 1, 4, SIZE_MAX}[n / 96]});
+}
+
+static void classes_give_the_pages_that_a_walk_gives(void **state)
 {
     size_t count = 0;
-    struct directory_index_query query = {
-        .order = DIRECTORY_INDEX_BY_RANK, .rank = rank_synced_first, .arg = &count, .max = 2};
+    struct directory_index_query query = {.accepts = is_local_user, .arg = &count, .max = 3};
+    (void)state;
+
+    for (int n = 29; n >= 10; n--)
+        (void)store_user(&store, arena_printf(&store.arena, "u%d@demo.example", n));
+    directory_terms_want_all(query.clauses, &store.arena);
+    assert_string_equal(names_for(&query), "alice carol u10");
+    assert_int_equal(count, 2); /* Bob's class, and that of all others */
+    expect_the_same_pages();
+    (void)store_rename(&store, "u15@demo.example", "aaron@demo.example");
+    (void)store_remove(&store, STORE_ALICE);
+    assert_string_equal(names_for(&query), "aaron carol u10");
+    carol_mail = "carol@other.example"; /* another class */
+    (void)store_password(&store, STORE_CAROL, 10000, STORE__USER_PUT__MODE__REPLACE);
+    expect_the_same_pages();
+    carol_mail = "";
+    (void)store_remove(&store, STORE_BOB);
+    (void)store_remove(&store, STORE_CAROL);
+    (void)store_remove(&store, "aaron@demo.example");
+    count = 0;
+    assert_string_equal(names_for(&query), "u10 u11 u12");
+    assert_int_equal(count, 1);
+    expect_the_same_pages();
+}
+
+static const char *exceptions(struct span after)
+{
+    struct directory_index_result result;
+
+    assert_int_equal(
+        archive_policy_exceptions(store_view(&store), after, &store.arena, &result), 0);
+    return names_of(&result);
+}
+
+static void keep(const char *user, uint32_t days)
+{
+    Store__ArchivePolicySet set = STORE__ARCHIVE_POLICY_SET__INIT;
+    Store__ArchivePolicy policy = STORE__ARCHIVE_POLICY__INIT;
+
+    policy.kind =
+        days ? STORE__ARCHIVE_POLICY__KIND__DAYS : STORE__ARCHIVE_POLICY__KIND__STANDARD;
+    policy.days = days;
+    set.policy = &policy;
+    set.users = (char *[]){store_text(&store, user)};
+    set.n_users = 1;
+    assert_int_equal(
+        store_apply(&store, STORE_COMMAND(ARCHIVE_POLICY_SET, archive_policy_set, &set))
+            .outcome,
+        STORE__RESULT__OUTCOME__DONE);
+}
+
+static void a_subset_follows_changes_and_snapshots(void **state)
+{
+    CLEANUP(strbuf_done) struct strbuf path = {0}, why = {0};
+    struct statedb_disk *other = NULL;
+    (void)state;
+
+    keep(STORE_CAROL, 30);
+    keep(STORE_ALICE, 0);
+    assert_string_equal(exceptions(SPAN_NONE), "carol");
+    keep(STORE_ALICE, 10);
+    keep(STORE_BOB, 10);
+    assert_string_equal(exceptions(SPAN(STORE_ALICE)), "bob carol");
+    (void)store_rename(&store, STORE_CAROL, "aaron@demo.example");
+    (void)store_remove(&store, STORE_BOB);
+    assert_string_equal(exceptions(SPAN_NONE), "aaron alice");
+    strbuf_printf(&path, "%s/snapshot", store.path);
+    assert_int_equal(statedb_disk_open(path.data, true, &other, &why), 0);
+    statedb_disk_close(statedb_exchange(store.db, other));
+    assert_string_equal(exceptions(SPAN_NONE), "");
+}
+
+static void a_failed_read_leaves_nothing_out_of_a_subset(void **state)
+{
     struct directory_index_result result;
     (void)state;
 
-    directory_terms_want_all(query.clauses, &store.arena);
-    assert_int_equal(directory_index_search(store_view(&store), &query, &store.arena, &result),
-                     0);
-    assert_int_equal(count, result.total);
-    assert_int_equal(result.count, 2);
-    assert_true(span_is(result.addresses[0], STORE_BOB));
-    assert_true(span_is(result.addresses[1], STORE_ALICE));
+    keep(STORE_ALICE, 10);
+    keep(STORE_BOB, 10);
+    FAILING_READS_EACH (nth)
+        if (archive_policy_exceptions(store_view(&store), SPAN_NONE, &store.arena, &result) ==
+            0)
+            assert_string_equal(names_of(&result), "alice bob");
+    keep(STORE_CAROL, 10);
+    FAILING_READS_EACH (nth)
+        if (archive_policy_exceptions(store_view(&store), SPAN_NONE, &store.arena, &result) ==
+            0)
+            assert_string_equal(names_of(&result), "alice bob carol");
+    assert_string_equal(exceptions(SPAN_NONE), "alice bob carol");
 }
 
 int main(void)
@@ -322,7 +435,11 @@ int main(void)
         cmocka_unit_test_setup_teardown(searches_match_names_and_numbers, setup, teardown),
         cmocka_unit_test_setup_teardown(names_are_found_however_they_are_typed, setup,
                                         teardown),
-        cmocka_unit_test_setup_teardown(a_rank_sees_each_user_once_and_sorts_them, setup,
+        cmocka_unit_test_setup_teardown(classes_give_the_pages_that_a_walk_gives, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(a_subset_follows_changes_and_snapshots, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(a_failed_read_leaves_nothing_out_of_a_subset, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(pages_keep_the_order, setup, teardown),
         cmocka_unit_test_setup_teardown(the_order_by_last_seen_follows_the_sessions, setup,
