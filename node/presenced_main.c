@@ -8,12 +8,15 @@
 #include <string.h>
 #include <sys/resource.h>
 
+#include "admin/admin_methods.h"
+#include "admin/http/rest_openapi.h"
 #include "base/sys/build_version.h"
 #include "base/sys/faults.h"
 #include "base/sys/fd_budget.h"
 #include "base/sys/log.h"
 #include "base/sys/log_output.h"
 #include "base/util/allocator.h"
+#include "base/util/arena.h"
 #include "base/util/cleanup.h"
 #include "base/util/decimal.h"
 #include "base/util/err.h"
@@ -47,6 +50,7 @@ static const char usage[] =
     "       presenced --confirm-move FILE    let a node with an old log join from a new "
     "address\n"
     "       presenced --verify-table TABLE   verify the checksums of one .sst file\n"
+    "       presenced --print-openapi        print the admin API's OpenAPI document\n"
     "       presenced --version | --help\n\n"
     "exit status: 0 stopped, 1 cannot start (port, permission), 2 configuration,\n"
     "3 store damaged or of another node (do not restart), 4 store write failed (restart)\n";
@@ -93,6 +97,18 @@ static int main_check(const struct node_config *config)
         return PRESENCE_NODE_EXIT_CONFIG;
     (void)printf("%s: ok\n", config->file);
     return PRESENCE_NODE_EXIT_STOPPED;
+}
+
+static int main_print_openapi(void)
+{
+    CLEANUP(arena_done) struct arena methods = {0};
+    CLEANUP(strbuf_done) struct strbuf text = {0};
+    const struct rpc_table table = admin_methods_table(&methods);
+    rest_openapi_write(&table, &text);
+    if (fputs(text.data, stdout) != EOF && fflush(stdout) == 0)
+        return PRESENCE_NODE_EXIT_STOPPED;
+    perror("presenced: standard output");
+    return PRESENCE_NODE_EXIT_CANNOT_START;
 }
 
 /* confirmed: the domain that --confirm names, or NULL. */
@@ -150,6 +166,7 @@ int main(int argc, char **argv)
         {"confirm-move", required_argument, NULL, 'M'},
         {"before", required_argument, NULL, 'B'},
         {"confirm", required_argument, NULL, 'C'},
+        {"print-openapi", no_argument, NULL, 'O'},
         {"version", no_argument, NULL, 'V'},
         {"help", no_argument, NULL, 'h'},
         {NULL, 0, NULL, 0}};
@@ -178,6 +195,8 @@ int main(int argc, char **argv)
         case 'C':
             confirmed = optarg;
             break;
+        case 'O':
+            return main_print_openapi();
         case 'V':
             (void)printf("presenced %s\n", build_version);
             return PRESENCE_NODE_EXIT_STOPPED;

@@ -264,21 +264,24 @@ static void rest_openapi_add_kind(json_t *schema, const struct object_kind *kind
     }
 }
 
+void rest_openapi_write(const struct rpc_table *table, struct strbuf *out)
+{
+    json_t *document = json_document_parse_large(rpc_api.openapi, 0, NULL);
+    json_t *schemas = json_object_get(json_object_get(document, "components"), "schemas");
+    for (size_t n = 0; object_kind_at(n); n++)
+        if (object_kind_at(n)->noun)
+            rest_openapi_add_kind(json_object_get(schemas, object_kind_at(n)->type->short_name),
+                                  object_kind_at(n));
+    rest_openapi_add_operations(json_object_get(document, "paths"), schemas, table);
+    CLEANUP(mem_release) char *text = json_dumps(document, JSON_COMPACT);
+    strbuf_printf(out, "%s\n", text);
+    json_decref(document);
+}
+
 void rest_openapi_answer(struct http_exchange *x, const struct rpc_table *table,
                          struct strbuf *cache)
 {
-    if (cache->size == 0) {
-        json_t *document = json_document_parse_large(rpc_api.openapi, 0, NULL);
-        json_t *schemas = json_object_get(json_object_get(document, "components"), "schemas");
-        for (size_t n = 0; object_kind_at(n); n++)
-            if (object_kind_at(n)->noun)
-                rest_openapi_add_kind(
-                    json_object_get(schemas, object_kind_at(n)->type->short_name),
-                    object_kind_at(n));
-        rest_openapi_add_operations(json_object_get(document, "paths"), schemas, table);
-        CLEANUP(mem_release) char *text = json_dumps(document, JSON_COMPACT);
-        strbuf_printf(cache, "%s\n", text);
-        json_decref(document);
-    }
+    if (cache->size == 0)
+        rest_openapi_write(table, cache);
     http_msg_answer(x, 200, "application/json", strbuf_span(cache));
 }

@@ -15,6 +15,9 @@
 #include "proto/http/http_msg.h"
 #include "proto/rpc/rpc_table.h"
 
+/* Appends the document. It needs no running node. */
+void rest_openapi_write(const struct rpc_table *table, struct strbuf *out);
+
 /* cache: empty at first; the caller frees it. */
 void rest_openapi_answer(struct http_exchange *x, const struct rpc_table *table,
                          struct strbuf *cache);

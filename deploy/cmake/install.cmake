@@ -25,17 +25,6 @@ install(FILES deploy/monitoring/alerts.yaml deploy/monitoring/dashboard.json
         DESTINATION share/presenced/monitoring)
 install(FILES ${PRESENCED_RAFT_DIR}/LICENSE DESTINATION share/doc/presenced RENAME LICENSE.libraft)
 install(DIRECTORY deploy/examples deploy/fail2ban DESTINATION share/presenced)
-install(CODE "
-    set(folder \"\${CMAKE_INSTALL_PREFIX}/share/doc/presenced\")
-    message(STATUS \"Installing: \$ENV{DESTDIR}\${folder}\")
-    execute_process(COMMAND \"${python_program}\" -B
-                            \"${PROJECT_SOURCE_DIR}/deploy/manual/install.py\"
-                            \"\$ENV{DESTDIR}\${folder}\"
-                    OUTPUT_VARIABLE pages OUTPUT_STRIP_TRAILING_WHITESPACE
-                    COMMAND_ERROR_IS_FATAL ANY)
-    string(REPLACE \"\\n\" \";\" pages \"\${pages}\")
-    list(TRANSFORM pages PREPEND \"\${folder}/\")
-    list(APPEND CMAKE_INSTALL_MANIFEST_FILES \${pages})")
 
 # Installs the output of a command. It runs at installation, when the prefix is known.
 function(install_output path command)
@@ -57,3 +46,19 @@ set(completion "\"$<TARGET_FILE:presencectl>\" completion")
 install_output(share/bash-completion/completions/presencectl "${completion} bash")
 install_output(share/zsh/vendor-completions/_presencectl "${completion} zsh")
 install_output(share/fish/vendor_completions.d/presencectl.fish "${completion} fish")
+
+# The manual's pages of the admin API are generated from this file.
+set(openapi share/presenced/openapi.json)
+install_output(${openapi} "\"$<TARGET_FILE:presenced>\" --print-openapi")
+install(CODE "
+    set(folder \"\${CMAKE_INSTALL_PREFIX}/share/doc/presenced\")
+    message(STATUS \"Installing: \$ENV{DESTDIR}\${folder}\")
+    execute_process(COMMAND \"${python_program}\" -B
+                            \"${PROJECT_SOURCE_DIR}/deploy/manual/install.py\"
+                            \"\$ENV{DESTDIR}\${folder}\"
+                            \"\$ENV{DESTDIR}\${CMAKE_INSTALL_PREFIX}/${openapi}\"
+                    OUTPUT_VARIABLE pages OUTPUT_STRIP_TRAILING_WHITESPACE
+                    COMMAND_ERROR_IS_FATAL ANY)
+    string(REPLACE \"\\n\" \";\" pages \"\${pages}\")
+    list(TRANSFORM pages PREPEND \"\${folder}/\")
+    list(APPEND CMAKE_INSTALL_MANIFEST_FILES \${pages})")

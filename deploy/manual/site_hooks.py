@@ -1,18 +1,33 @@
 # SPDX-License-Identifier: Apache-2.0
 """MkDocs hooks that build the site from pages that are written for the repository."""
+import os
 import re
+import subprocess
 import sys
 from pathlib import Path
 from typing import Any
 
+from mkdocs.exceptions import PluginError
 from mkdocs.structure.files import File, Files
 
 sys.path.insert(0, str(Path(__file__).resolve().parent))
-from manual_pages import DOCS, ROOT, TOP_PAGES, published, relinked
+from manual_pages import DOCS, ROOT, TOP_PAGES, generated, published, relinked
 
 # The pages at the top of the repository join those of docs/.
 PLACES = {path: path.relative_to(ROOT if path in TOP_PAGES else DOCS) for path in published()}
+PATHS = {place.as_posix(): path for path, place in PLACES.items()}
 LIST_ITEM = re.compile(r"(?:[-*]|\d+\.) ")
+
+
+def openapi() -> str:
+    """The file that PRESENCED_OPENAPI names, or else what the built program prints."""
+    if name := os.environ.get("PRESENCED_OPENAPI"):
+        return Path(name).read_text(encoding="utf-8")
+    program = Path(os.environ.get("PRESENCED_BUILD", ROOT / "build/release"), "presenced")
+    if not program.exists():
+        raise PluginError(f"the pages of the admin API need {program}: build it, or set "
+                          "PRESENCED_OPENAPI to a copy of a node's /openapi.json")
+    return subprocess.check_output([program, "--print-openapi"], encoding="utf-8")
 
 
 def github_anchor(title: str, separator: str) -> str:
@@ -22,7 +37,9 @@ def github_anchor(title: str, separator: str) -> str:
 def navigation() -> list[dict[str, Any]]:
     """A section for each heading of the index page, with the links that begin its list items."""
     sections: list[dict[str, Any]] = [{"Contents": "README.md"}]
-    for section in re.split(r"(?m)^##+ ", relinked(DOCS / "README.md", PLACES.get))[1:]:
+    index = DOCS / "README.md"
+    text = relinked(index, index.read_text(encoding="utf-8"), PLACES.get)
+    for section in re.split(r"(?m)^##+ ", text)[1:]:
         if links := re.findall(r"(?m)^- \[(.*?)\]\((.*?)\)", section):
             sections.append({section.splitlines()[0]: [{title: path} for title, path in links]})
     return sections
@@ -75,12 +92,13 @@ def on_config(config: Any) -> None:
 def on_files(files: Files, config: Any) -> Files:
     kept = [file for file in files
             if (path := Path(file.abs_src_path or "")) in PLACES or DOCS not in path.parents]
-    return Files(kept + [File(page.name, str(ROOT), config["site_dir"], False)
-                         for page in TOP_PAGES])
+    top = [File(page.name, str(ROOT), config["site_dir"], False) for page in TOP_PAGES]
+    return Files(kept + top + [File.generated(config, PLACES[path].as_posix(), content=text)
+                               for path, text in generated(openapi()).items()])
 
 
-def on_page_markdown(_markdown: str, page: Any, **_others: Any) -> str:
-    return python_markdown(relinked(Path(page.file.abs_src_path), PLACES.get))
+def on_page_markdown(markdown: str, page: Any, **_others: Any) -> str:
+    return python_markdown(relinked(PATHS[page.file.src_uri], markdown, PLACES.get))
 
 
 def on_page_content(html: str, **_others: Any) -> str:

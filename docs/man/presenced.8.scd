@@ -13,6 +13,7 @@ presenced - instant messaging and presence server
 *presenced* --salvage _FILE_++
 *presenced* --confirm-move _FILE_++
 *presenced* --verify-table _TABLE_++
+*presenced* --print-openapi++
 *presenced* --version
 
 # DESCRIPTION
@@ -35,6 +36,9 @@ Everything that is not in the node file is a cluster setting; see *presencectl*(
 
 *--print-config* _FILE_
 	Print the effective configuration, including defaults, and exit.
+
+*--print-openapi*
+	Print the admin API's OpenAPI document, which nodes serve at /openapi.json, and exit.
 
 *--recover-lost-majority* _FILE_
 	Recover when half of the voters or more are permanently lost. Run it as the service user

@@ -18,6 +18,7 @@ import generate_reference
 from cases import case, expect
 from server import ROOT
 
+BUILD = pathlib.Path(os.environ.get("PRESENCED_BUILD", ROOT / "build/release"))
 INDEX = ROOT / "docs/README.md"
 INSTALLED = "/usr/share/doc/presenced/"
 RELEASES = ("a33fadf", "346ed9f4", "ec5906a7", "d7c63ba8", "7d95d61c", "72c8060c")
@@ -90,10 +91,36 @@ def broken_links(page):
 
 @case
 def reference_is_current():
-    build = pathlib.Path(os.environ.get("PRESENCED_BUILD", ROOT / "build/release"))
-    stale = [path.name for path, text in generate_reference.generate(build).items()
+    stale = [path.name for path, text in generate_reference.generate(BUILD).items()
              if not path.exists() or path.read_text() != text]
     expect(not stale, "run docs/generate_reference.py; stale:", *stale)
+
+
+@case
+def the_printed_api_is_the_served_one():
+    with generate_reference.temporary_cluster(BUILD, generate_reference.node_keys()) as socket:
+        served = generate_reference.fetch(socket, "/openapi.json")
+    expect(run(BUILD / "presenced", "--print-openapi") == served, "the two documents differ")
+
+
+@case
+def shared_options_stand_once():
+    kind = "  --kind a|b   The kind.{}\n  --note TEXT  A note for administrators, of any length.\n"
+    helps = {"thing add": kind.format(" Default: a.") + "  --once       Only here.",
+             "thing update": kind.format("") + "  --name NAME  A new name.",
+             "thing test": kind.format(" Default: b.").rstrip()}
+
+    def presencectl(*words):
+        if words == ("--help-all",):
+            return "usage\n\n  thing list\n" + "".join(f"  {name} NAME\n" for name in helps)
+        name = " ".join(words[:-1])
+        return f"usage: presencectl {name}\n\nDo it.\n\n{helps.get(name, '')}"
+
+    listed, add, update, test = generate_reference.cli_page(presencectl).split("### ")
+    expect("- `thing list`: Do it." in listed and "--note" in add, listed, add)
+    expect("the options of [thing add](#thing-add), except `--once`." in update, update)
+    expect("--name NAME" in update and "--kind" not in update, update)
+    expect("Default: b." in test, "an option with another default is listed:", test)
 
 
 @case
@@ -189,7 +216,12 @@ def installed_addresses_lead_to_pages():
     wanted -= set(re.findall(r"DESTINATION share/doc/presenced RENAME (\S+)\)", cmake))
     with tempfile.TemporaryDirectory() as name:
         folder = pathlib.Path(name).resolve()
-        installed = run(sys.executable, "-B", "deploy/manual/install.py", folder).split()
+        openapi = folder / "openapi.json"
+        openapi.write_text(run(BUILD / "presenced", "--print-openapi"))
+        installed = run(sys.executable, "-B", "deploy/manual/install.py", folder, openapi).split()
+        for page, link in (("README.md", "reference/api.md"),
+                           ("operate/troubleshooting.md", "presenced.8.md#exit-status")):
+            expect(link in (folder / "manual/docs" / page).read_text(), page, "lacks", link)
         pages = [folder / path for path in installed if not path.endswith(".png")]
         missing = [path for path in wanted if not (folder / path).exists()]
         expect(not missing, "add these to deploy/manual/moved.txt:", *missing)

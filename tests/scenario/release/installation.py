@@ -28,6 +28,7 @@ FILES = ("lib/sysusers.d/presenced.conf", "lib/tmpfiles.d/presenced.conf",
          "share/presenced/monitoring/alerts.yaml", "share/presenced/monitoring/dashboard.json",
          "share/doc/presenced/manual/README.md", "share/doc/presenced/manual/docs/install.md",
          "share/doc/presenced/manual/docs/start/install.md", "share/doc/presenced/LICENSE.libraft",
+         "share/doc/presenced/manual/docs/reference/api.md", "share/presenced/openapi.json",
          "share/presenced/proto/grpc/health/v1/health.proto")
 
 
