@@ -115,6 +115,7 @@ struct directory_index_query {
     size_t except_count;
     enum directory_index_order order;
     bool is_descending;
+    bool skips_total; /* the search may end with the page, so total and passed are too low */
     uint64_t start;
     size_t max;
 };

@@ -27,8 +27,9 @@ struct match_search {
     struct match_hit *hits;
     size_t count, wanted, capacity;
     uint64_t total, passed;
-    bool is_walled; /* the reader is on a side of a wall */
-    bool is_cut;    /* hits[wanted - 1] is a bound */
+    uint64_t first_visit; /* directory_record.visit for the first clause */
+    bool is_walled;       /* the reader is on a side of a wall */
+    bool is_cut;          /* hits[wanted - 1] is a bound */
 };
 
 static int match_compare(const void *one, const void *other)
@@ -147,23 +148,32 @@ static bool match_is_excepted(const struct directory_index_query *q, size_t coun
     return false;
 }
 
+/* Whether the record meets the clause's other conditions than the one that was walked. */
+static bool match_meets_rest(const struct directory_record *record,
+                             const struct directory_terms_clause *clause,
+                             const struct directory_terms_condition *walked)
+{
+    for (const struct directory_terms_condition *c = clause->first; c; c = c->next)
+        if (c != walked && !directory_record_meets(record, c))
+            return false;
+    return true;
+}
+
+/* Takes a user at the first clause that it meets. term: what meets the first condition, if the
+ * order is by term. */
 static void match_consider(struct match_search *s, size_t clause,
-                           struct directory_record *record)
+                           struct directory_record *record, const struct term *term)
 {
     const struct directory_index_query *q = s->query;
-    const struct term *term = directory_record_meets_all(record, &q->clauses[clause]);
     struct match_hit hit = {
         .address = record->address, .term = "", .is_descending = q->is_descending};
 
-    if (!term || match_is_left_out(q, &record->class->facts, record->address) ||
+    if (match_is_left_out(q, &record->class->facts, record->address) ||
         match_is_excepted(q, q->except_count, record->address))
         return;
-    for (size_t i = 0; i < clause; i++)
-        if (directory_record_meets_all(record, &q->clauses[i]))
-            return;
     if (match_is_hidden(record->address, s))
         return;
-    if (span_compare(span_text(record->address), q->after) <= 0) {
+    if (q->after.size > 0 && span_compare(span_text(record->address), q->after) <= 0) {
         s->passed++;
         return;
     }
@@ -202,23 +212,49 @@ match_rarest(const struct directory_table *table, const struct directory_terms_c
     return rarest;
 }
 
-/* Walks the terms of the rarest condition. A user counts at the term that
- * directory_record_meets() gives, and thus once. */
-static void match_walk(const struct directory_table *table, struct match_search *s,
-                       size_t clause)
+/* Whether a query without a total can end, because the order puts all later clauses behind the
+ * hits so far. */
+static bool match_has_page(const struct match_search *s)
 {
-    const struct directory_terms_condition *c = match_rarest(table, &s->query->clauses[clause]);
+    const struct directory_index_query *q = s->query;
+
+    return q->skips_total && !q->is_descending && s->count >= s->wanted &&
+           (q->order == DIRECTORY_INDEX_BY_CLAUSE || q->order == DIRECTORY_INDEX_BY_TERM);
+}
+
+/* The same for this term of the clause's first condition, and all higher ones. */
+static bool match_is_beyond_page(const struct match_search *s, const struct term *term)
+{
+    return s->is_cut && s->wanted > 0 && s->query->order == DIRECTORY_INDEX_BY_TERM &&
+           match_has_page(s) && strcmp(term->text, s->hits[s->wanted - 1].term) > 0;
+}
+
+/* Walks the terms of the rarest condition. A user is visited once in a clause, at the term that
+ * directory_record_meets() would give, and not after it has met one. */
+static void match_walk(const struct directory_table *table, struct match_search *s,
+                       size_t number)
+{
+    const struct directory_terms_clause *clause = &s->query->clauses[number];
+    const struct directory_terms_condition *c = match_rarest(table, clause);
+    const bool needs_term = s->query->order == DIRECTORY_INDEX_BY_TERM && c != clause->first;
 
     for (size_t i = 0; c && i < c->count; i++) {
         struct term_table_range range =
             term_table_find(&table->terms, c->probes[i].text, c->probes[i].is_exact);
         for (const struct term *term = NULL; (term = term_table_next(&range));) {
             struct directory_record *record = directory_record_of(term);
-            size_t probe = 0;
-            if (term->fields & c->probes[i].fields &&
-                !(record->class->facts.flags & s->query->without) &&
-                directory_record_meets(record, c, &probe) == term && probe == i)
-                match_consider(s, clause, record);
+            if (!(term->fields & c->probes[i].fields) ||
+                record->visit >= s->first_visit + number ||
+                record->class->facts.flags & s->query->without)
+                continue;
+            if (c == clause->first && i + 1 == c->count && match_is_beyond_page(s, term))
+                return;
+            record->visit = s->first_visit + number;
+            if (!match_meets_rest(record, clause, c))
+                continue;
+            record->visit = s->first_visit + DIRECTORY_INDEX_CLAUSES_MAX - 1;
+            match_consider(s, number, record,
+                           needs_term ? directory_record_meets(record, clause->first) : term);
         }
     }
 }
@@ -266,7 +302,7 @@ static void match_search_local(const struct directory_table *table, struct match
     void *found = NULL;
 
     if (!match_is_by_class(s)) {
-        for (size_t i = 0; i < DIRECTORY_INDEX_CLAUSES_MAX; i++)
+        for (size_t i = 0; i < DIRECTORY_INDEX_CLAUSES_MAX && !match_has_page(s); i++)
             match_walk(table, s, i);
         return;
     }
@@ -277,7 +313,7 @@ static void match_search_local(const struct directory_table *table, struct match
     }
 }
 
-void directory_match_run(const struct directory_table *table, const struct statedb_view *view,
+void directory_match_run(struct directory_table *table, const struct statedb_view *view,
                          const struct directory_index_query *query, struct arena *arena,
                          struct directory_index_result *ret_result)
 {
@@ -293,6 +329,8 @@ void directory_match_run(const struct directory_table *table, const struct state
         s.wanted = query->start + MIN(query->max, user_count - query->start);
     s.capacity = 2 * s.wanted + 1;
     s.hits = mem_zeroed(s.capacity, sizeof(*s.hits));
+    s.first_visit = table->last_visit + 1;
+    table->last_visit += DIRECTORY_INDEX_CLAUSES_MAX;
     match_search_local(table, &s);
     match_search_remote(table, &s);
     match_cut(&s);

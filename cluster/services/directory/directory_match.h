@@ -6,8 +6,8 @@
 
 #include "cluster/services/directory/directory_table.h"
 
-/* Sets all of the result but `waited_us`. It caches in the records when users were last seen.
- */
-void directory_match_run(const struct directory_table *table, const struct statedb_view *view,
+/* Sets all of the result but `waited_us`. It marks the records that it visits, and caches in
+ * them when users were last seen. */
+void directory_match_run(struct directory_table *table, const struct statedb_view *view,
                          const struct directory_index_query *query, struct arena *arena,
                          struct directory_index_result *ret_result);

@@ -98,12 +98,10 @@ static bool record_probe_finds(const struct directory_terms_probe *probe,
 }
 
 const struct term *directory_record_meets(const struct directory_record *record,
-                                          const struct directory_terms_condition *condition,
-                                          size_t *ret_probe)
+                                          const struct directory_terms_condition *condition)
 {
     const struct term *lowest = NULL;
     for (size_t i = 0; i < condition->count && !lowest; i++) {
-        *ret_probe = i;
         for (const struct term *term = NULL;
              (term = directory_record_next_term(record, term));) {
             if (!record_probe_finds(&condition->probes[i], term))
@@ -115,18 +113,6 @@ const struct term *directory_record_meets(const struct directory_record *record,
         }
     }
     return lowest;
-}
-
-const struct term *directory_record_meets_all(const struct directory_record *record,
-                                              const struct directory_terms_clause *clause)
-{
-    size_t probe = 0;
-    if (!clause->first)
-        return NULL;
-    for (const struct directory_terms_condition *c = clause->first->next; c; c = c->next)
-        if (!directory_record_meets(record, c, &probe))
-            return NULL;
-    return directory_record_meets(record, clause->first, &probe);
 }
 
 const char *directory_record_name(const struct directory_record *record)

@@ -12,6 +12,7 @@
 struct directory_record {
     uint64_t last_seen_us; /* UINT64_MAX: it has a session */
     struct directory_class *class;
+    uint64_t visit; /* a search marks the record up to the clause that need not look at it */
     uint32_t size, terms_at;
     bool has_last_seen; /* it is read when a search needs it */
     char address[];
@@ -37,9 +38,4 @@ void directory_record_forget_last_seen(struct directory_record *record);
 
 /* The lowest term that the first successful probe finds, or NULL. */
 const struct term *directory_record_meets(const struct directory_record *record,
-                                          const struct directory_terms_condition *condition,
-                                          size_t *ret_probe);
-
-/* The term that meets the first condition, if all are met; otherwise NULL. */
-const struct term *directory_record_meets_all(const struct directory_record *record,
-                                              const struct directory_terms_clause *clause);
+                                          const struct directory_terms_condition *condition);

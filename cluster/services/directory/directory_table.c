@@ -54,6 +54,8 @@ void directory_table_put(struct directory_table *table, struct span address,
     else if (!former)
         directory_remote_remove(&table->remote, arena_text(arena, address));
     directory_record_forget_last_seen(former);
+    if (former)
+        former->visit = 0;
     if (former && record && former->size == record->size &&
         memcmp(former, record, record->size) == 0) {
         free(record);

@@ -16,6 +16,7 @@ struct directory_table {
     struct directory_census census;
     struct term_table terms;
     struct directory_remote remote;
+    uint64_t last_visit; /* no record has a higher one */
 };
 
 /* Replaces what the table has under the address. user: NULL if nobody has it. A peer's user

@@ -136,13 +136,15 @@ static void search_start(struct xmpp_iq *iq, const struct search_stanza *wanted,
 {
     struct search *search = mem_zeroed(1, sizeof(*search));
 
-    *search = (struct search){
-        .job = {.done = {.deliver = search_worked, .discard = search_free},
-                .work = search_work,
-                .home = im_worker_loop(iq->worker)},
-        .worker = iq->worker,
-        .view = xmpp_iq_view(iq),
-        .query = {.without = DIRECTORY_INDEX_DISABLED | DIRECTORY_INDEX_NO_IM, .max = max}};
+    *search =
+        (struct search){.job = {.done = {.deliver = search_worked, .discard = search_free},
+                                .work = search_work,
+                                .home = im_worker_loop(iq->worker)},
+                        .worker = iq->worker,
+                        .view = xmpp_iq_view(iq),
+                        .query = {.without = DIRECTORY_INDEX_DISABLED | DIRECTORY_INDEX_NO_IM,
+                                  .skips_total = true,
+                                  .max = max}};
     search->query.reader = arena_copy(&search->arena, iq->requester);
     search->has_session = iq->xmpp != NULL;
     if (iq->xmpp)

@@ -148,6 +148,35 @@ static void names_are_found_however_they_are_typed(void **state)
     carol_name = "";
 }
 
+static void a_search_without_a_total_finds_the_same_page(void **state)
+{
+    static const char *const texts[] = {"u", "user1", "a", "u demo", "민수", "nobody"};
+    static const enum directory_index_order orders[] = {DIRECTORY_INDEX_BY_TERM,
+                                                        DIRECTORY_INDEX_BY_CLAUSE};
+    size_t shorter_count = 0;
+    (void)state;
+
+    for (unsigned i = 0; i < 60; i++)
+        (void)store_user(&store, arena_printf(&store.arena, "user%u.u%u@demo.example", i % 25,
+                                              (i * 7) % 60));
+    for (size_t i = 0; i < COUNT_OF(texts) * COUNT_OF(orders) * 8; i++) {
+        const size_t row = i / 8;
+        struct directory_index_query query = {.order = orders[row % 2], .max = 1 + (i % 8)};
+        struct directory_index_result all, part;
+        directory_terms_want_text(query.clauses, span_text(texts[row / 2]), &store.arena);
+        assert_int_equal(directory_index_search(store_view(&store), &query, &store.arena, &all),
+                         0);
+        query.skips_total = true;
+        assert_int_equal(
+            directory_index_search(store_view(&store), &query, &store.arena, &part), 0);
+        assert_int_equal(part.count, all.count);
+        for (size_t k = 0; k < all.count; k++)
+            assert_true(span_equal(part.addresses[k], all.addresses[k]));
+        shorter_count += part.total < all.total;
+    }
+    assert_true(shorter_count > 0);
+}
+
 static void pages_keep_the_order(void **state)
 {
     (void)state;
@@ -440,6 +469,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_subset_follows_changes_and_snapshots, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(a_failed_read_leaves_nothing_out_of_a_subset, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(a_search_without_a_total_finds_the_same_page, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(pages_keep_the_order, setup, teardown),
         cmocka_unit_test_setup_teardown(the_order_by_last_seen_follows_the_sessions, setup,
