@@ -7,6 +7,8 @@
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "base/util/decimal.h"
+#include "base/util/err.h"
+#include "base/util/hashmap.h"
 #include "base/util/utc_time.h"
 #include "base/util/utf8.h"
 #include "cluster/services/config/cluster_settings.h"
@@ -19,6 +21,7 @@
 #include "replication/read/read_archive.h"
 #include "replication/read/read_compliance.h"
 #include "replication/read/read_upload.h"
+#include "replication/state/statedb_summary.h"
 
 /* ---- One file --------------------------------------------------------------------------- */
 
@@ -127,34 +130,95 @@ static int list_newer_first(const void *left, const void *right)
 
 /* The rows are in the order of their random IDs. This keeps the newest ones that follow the
  * token. */
+struct list_newest {
+    struct list_entry token;
+    struct list_entry *entries; /* room for twice `wanted` */
+    size_t count, wanted;
+    bool is_cut; /* entries[wanted - 1] is a bound */
+};
+
+static void list_cut(struct list_newest *newest)
+{
+    qsort(newest->entries, newest->count, sizeof(struct list_entry), list_newer_first);
+    newest->is_cut = newest->count >= newest->wanted;
+    newest->count = MIN(newest->count, newest->wanted);
+}
+
+static void list_offer(struct list_newest *newest, struct span id, uint64_t time_us,
+                       uint64_t index)
+{
+    struct list_entry entry = {.time_us = time_us, .index = index};
+
+    if (id.size != sizeof(entry.id) ||
+        (newest->token.time_us && list_newer_first(&entry, &newest->token) <= 0) ||
+        (newest->is_cut && list_newer_first(&entry, &newest->entries[newest->wanted - 1]) > 0))
+        return;
+    memcpy(entry.id, id.ptr, sizeof(entry.id));
+    newest->entries[newest->count++] = entry;
+    if (newest->count == 2 * newest->wanted)
+        list_cut(newest);
+}
+
+struct list_summary {
+    uint64_t time_us, index;
+    uint64_t account; /* its keyed hash */
+};
+
+static void list_prefix(struct strbuf *key)
+{
+    keyspace_text(key, KEYSPACE_GROUP, SPAN(""));
+    strbuf_add_byte(key, KEYSPACE_MENTION_UPLOAD);
+}
+
+static int list_summarize(struct span key, struct span value, struct strbuf *out)
+{
+    READ_OWNED Store__UploadRow *row =
+        read_cursor_unpack_in(NULL, value, &store__upload_row__descriptor);
+    (void)key;
+
+    if (!row)
+        return ERR_CORRUPT;
+    const struct list_summary summary = {row->stamp_us, row->index,
+                                         hashmap_hash(span_text(row->account))};
+    strbuf_add(out, span_of(&summary, sizeof(summary)));
+    return read_upload_is_own(row) || row->removal;
+}
+
+static int list_offer_rows(const struct file_list_query *query, struct list_newest *newest)
+{
+    static const struct statedb_summary_kind kind = {KEYSPACE_MENTIONS, list_prefix,
+                                                     list_summarize};
+    const uint64_t account = query->account ? hashmap_hash(span_text(query->account)) : 0;
+    int rc = 0;
+
+    if (query->is_removed) {
+        READ_EACH (read_upload_rows, it, query->view, true, &rc)
+            if (read_upload_is_own(it.row) || it.row->removal)
+                list_offer(newest, it.id, it.row->stamp_us, it.row->index);
+        return rc;
+    }
+    STATEDB_SUMMARY_EACH (it, query->view, &kind, SPAN(""), &rc) {
+        const struct list_summary *file = (const void *)it.value.ptr;
+        if (!query->account || file->account == account)
+            list_offer(newest, statedb_summary_take_text(&it.key), file->time_us, file->index);
+    }
+    return rc;
+}
+
 static int list_read_rows(const struct file_list_query *query, struct arena *arena,
                           Admin__SharedFileList *list)
 {
-    const struct list_entry token = {.time_us = query->before_us, .index = query->before};
-    const size_t capacity = 2 * (query->max + 1);
-    struct list_entry *entries = arena_zeroed(arena, capacity * sizeof(*entries));
-    size_t count = 0;
-    int rc = 0;
+    struct list_entry *entries = arena_zeroed(arena, 2 * (query->max + 1) * sizeof(*entries));
+    struct list_newest newest = {.token = {.time_us = query->before_us, .index = query->before},
+                                 .entries = entries,
+                                 .wanted = query->max + 1};
+    const int rc = list_offer_rows(query, &newest);
 
-    READ_EACH (read_upload_rows, it, query->view, query->is_removed, &rc) {
-        struct list_entry entry = {.time_us = it.row->stamp_us, .index = it.row->index};
-        if (it.id.size != sizeof(entry.id) ||
-            (!read_upload_is_own(it.row) && !it.row->removal) ||
-            (query->account && strcmp(query->account, it.row->account) != 0) ||
-            (token.time_us && list_newer_first(&entry, &token) <= 0))
-            continue;
-        if (count == capacity) {
-            qsort(entries, count, sizeof(*entries), list_newer_first);
-            count = query->max + 1;
-        }
-        memcpy(entry.id, it.id.ptr, sizeof(entry.id));
-        entries[count++] = entry;
-    }
-    qsort(entries, count, sizeof(*entries), list_newer_first);
-    for (size_t i = 0; i < MIN(count, query->max); i++)
+    list_cut(&newest);
+    for (size_t i = 0; i < MIN(newest.count, query->max); i++)
         list->files[list->n_files++] =
             file_list_describe(query->view, span_of(entries[i].id, UPLOAD_SLOT_ID_SIZE), arena);
-    if (count > query->max)
+    if (newest.count > query->max)
         list->next_page_token =
             list_token(entries[query->max - 1].index, entries[query->max - 1].time_us, arena);
     return rc;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Describes uploaded files for SharedFileService. A list may read every row, so it is made off
- * the admin loop. Threads: any. */
+/* Describes uploaded files for SharedFileService. A node's first list reads every row for a
+ * summary (statedb_summary.h), so lists are made off the admin loop. Threads: any. */
 #pragma once
 
 #include "base/util/arena.h"

@@ -4,6 +4,7 @@
 #include <strings.h>
 
 #include "admin/users/room_decisions.h"
+#include "admin/users/room_list.h"
 #include "admin/users/room_options.h"
 #include "base/sys/entropy.h"
 #include "base/sys/log.h"
@@ -20,7 +21,6 @@
 #include "cluster/services/object/object_rpc.h"
 #include "presenced/admin/v1/admin.rpc.h"
 #include "proto/auth/address.h"
-#include "proto/auth/text_fold.h"
 #include "proto/rpc/rpc_call.h"
 #include "proto/rpc/rpc_message.h"
 #include "replication/apply/chat/apply_room.h"
@@ -121,14 +121,14 @@ static Admin__Room *room_describe(struct rpc_call *call, struct span name,
 
 /* One of a room's two lists, which are paged together. The page token is "SESSION/ADDRESS": the
  * last occupant's session ID in hexadecimal, and the last member. */
-struct room_list {
+struct room_users {
     struct span last;
     size_t max;
     bool has_more;
 };
 
 /* Whether the entry with this key belongs on a page that has `count` entries so far. */
-static bool room_list_takes(struct room_list *list, struct span key, size_t count,
+static bool room_users_take(struct room_users *list, struct span key, size_t count,
                             struct arena *arena)
 {
     if (span_compare(key, list->last) <= 0)
@@ -139,7 +139,7 @@ static bool room_list_takes(struct room_list *list, struct span key, size_t coun
     return !list->has_more;
 }
 
-static int room_add_members(struct rpc_call *call, Admin__Room *room, struct room_list *list)
+static int room_add_members(struct rpc_call *call, Admin__Room *room, struct room_users *list)
 {
     int rc = 0;
 
@@ -147,7 +147,7 @@ static int room_add_members(struct rpc_call *call, Admin__Room *room, struct roo
     READ_EACH (read_room_members, it, services_context_view(call), span_text(room->room), &rc) {
         if (list->has_more)
             break;
-        if (!room_list_takes(list, it.address, room->n_members, &call->arena))
+        if (!room_users_take(list, it.address, room->n_members, &call->arena))
             continue;
         Admin__RoomMember *item = RPC_MESSAGE_NEW(&call->arena, admin__room_member);
         item->user = arena_text(&call->arena, it.address);
@@ -158,7 +158,7 @@ static int room_add_members(struct rpc_call *call, Admin__Room *room, struct roo
     return rc;
 }
 
-static int room_add_occupants(struct rpc_call *call, Admin__Room *room, struct room_list *list)
+static int room_add_occupants(struct rpc_call *call, Admin__Room *room, struct room_users *list)
 {
     int rc = 0;
 
@@ -169,7 +169,7 @@ static int room_add_occupants(struct rpc_call *call, Admin__Room *room, struct r
             break;
         const struct span id = span_of(it.row->session_id.data, it.row->session_id.len);
         const struct span key = hex_write(id, arena_zeroed(&call->arena, 2 * id.size));
-        if (!room_list_takes(list, key, room->n_inside, &call->arena))
+        if (!room_users_take(list, key, room->n_inside, &call->arena))
             continue;
         Admin__RoomOccupant *item = RPC_MESSAGE_NEW(&call->arena, admin__room_occupant);
         item->nick = rpc_call_text(call, it.row->nick);
@@ -187,8 +187,8 @@ static void room_answer(struct rpc_call *call, const char *name, uint32_t page_s
     READ_OWNED Store__RoomRow *row = room_read(call, name);
     const size_t slash = span_index(token, '/'),
                  max = object_rpc_page_size(page_size, ROOM_USERS_MAX);
-    struct room_list occupants = {.last = span_first(token, slash), .max = max};
-    struct room_list members = {.last = span_from(token, slash + 1), .max = max};
+    struct room_users occupants = {.last = span_first(token, slash), .max = max};
+    struct room_users members = {.last = span_from(token, slash + 1), .max = max};
 
     if (!row)
         return;
@@ -220,119 +220,76 @@ static void admin_room_get(struct rpc_call *call, const Admin__GetRoomRequest *r
                     room_decisions_remark(call, name));
 }
 
-struct room_page {
-    struct rpc_call *call;
-    const Admin__ListRoomsRequest *ask;
-    const char *user;       /* the filter's address, or NULL */
-    struct hashmap entered; /* the rooms that the user's sessions are in */
-    struct hashmap teams;   /* the user's */
-    Admin__ListRoomsResponse answer;
-    size_t max;
-    const char *team; /* the request's, as it is stored */
-};
-
-static void room_page_note(struct room_page *page, struct hashmap *names, struct span name)
+static Admin__RoomRelation *room_describe_relation(struct rpc_call *call,
+                                                   const Admin__Room *room,
+                                                   const struct room_list_entry *entry,
+                                                   const struct hashmap *user_teams)
 {
-    (void)hashmap_set(names, arena_copy(&page->call->arena, name), page);
-}
+    Admin__RoomRelation *relation = RPC_MESSAGE_NEW(&call->arena, admin__room_relation);
 
-static void room_page_note_session(struct room_page *page, const Store__SessionRow *session)
-{
-    READ_EACH (read_room_entered, it, services_context_view(page->call),
-               span_of(session->session_id.data, session->session_id.len), NULL)
-        room_page_note(page, &page->entered, it.room);
-}
-
-static Admin__RoomRelation *room_page_relation(const struct room_page *page,
-                                               const Admin__Room *room,
-                                               Store__RoomAffiliation affiliation)
-{
-    struct arena *arena = &page->call->arena;
-    Admin__RoomRelation *relation = RPC_MESSAGE_NEW(arena, admin__room_relation);
-
-    relation->affiliation = rpc_call_text(page->call, room_affiliations[affiliation]);
-    relation->is_present = hashmap_find(&page->entered, span_text(room->room)) != NULL;
-    relation->teams = arena_zeroed(arena, (room->n_teams + 1) * sizeof(char *));
+    relation->affiliation = rpc_call_text(call, room_affiliations[entry->affiliation]);
+    relation->is_present = entry->is_present;
+    relation->teams = arena_zeroed(&call->arena, (room->n_teams + 1) * sizeof(char *));
     for (size_t i = 0; i < room->n_teams; i++)
-        if (hashmap_find(&page->teams, span_text(room->teams[i])))
+        if (hashmap_find(user_teams, span_text(room->teams[i])))
             relation->teams[relation->n_teams++] = room->teams[i];
     return relation;
 }
 
-static bool room_page_matches(const struct room_page *page, struct span name,
-                              const Store__RoomRow *row)
+/* user may be NULL. Returns a negative number if a read fails. */
+static int room_describe_page(struct rpc_call *call, const struct room_list_page *page,
+                              const char *user, Admin__ListRoomsResponse *answer)
 {
-    const char *search = page->ask->search;
-    /* Every address has the service's domain, which would match too much. */
-    const size_t size = strchr(search, '@') ? name.size : span_index(name, '@');
-    CLEANUP(strbuf_done) struct strbuf address = {0};
-    bool has_team = !page->ask->team[0];
+    CLEANUP(hashmap_done) struct hashmap teams = {0};
+    int rc = 0;
 
-    for (size_t i = 0; i < row->n_teams; i++)
-        has_team = has_team || strcmp(row->teams[i], page->team) == 0;
-    strbuf_add(&address, span_first(name, size));
-    return has_team && (text_fold_has(strbuf_span(&address).ptr, search) ||
-                        text_fold_has(row->config->name, search));
-}
-
-static void room_page_add(struct room_page *page, struct span name, const Store__RoomRow *row)
-{
-    Admin__ListRoomsResponse *answer = &page->answer;
-    Store__RoomAffiliation affiliation = STORE__ROOM_AFFILIATION__AFFILIATION_NONE;
-
-    if (!room_page_matches(page, name, row))
-        return;
-    if (page->user) {
-        affiliation = read_room_affiliation(services_context_view(page->call), name,
-                                            span_text(page->user));
-        if (affiliation == STORE__ROOM_AFFILIATION__AFFILIATION_NONE &&
-            !hashmap_find(&page->entered, name))
-            return;
+    if (user)
+        READ_EACH (read_team_of, it, services_context_view(call), span_text(user), &rc)
+            (void)hashmap_set(&teams, it.team, call);
+    answer->total = page->total;
+    if (page->has_more)
+        answer->next_page_token = page->entries[page->count - 1].address;
+    answer->rooms = arena_zeroed(&call->arena, (page->count + 1) * sizeof(void *));
+    for (size_t i = 0; rc >= 0 && i < page->count; i++) {
+        const struct span name = span_text(page->entries[i].address);
+        READ_OWNED Store__RoomRow *row = NULL;
+        rc = read_room(services_context_view(call), name, &row);
+        if (rc != 1)
+            continue;
+        Admin__Room *room = room_describe(call, name, row);
+        room->relation =
+            user ? room_describe_relation(call, room, &page->entries[i], &teams) : NULL;
+        answer->rooms[answer->n_rooms++] = room;
     }
-    answer->total++;
-    if (span_compare(name, span_text(page->ask->page_token)) <= 0)
-        return;
-    if (answer->n_rooms == page->max) {
-        answer->next_page_token = answer->rooms[page->max - 1]->room;
-        return;
-    }
-    Admin__Room *room = room_describe(page->call, name, row);
-    if (page->user)
-        room->relation = room_page_relation(page, room, affiliation);
-    answer->rooms[answer->n_rooms++] = room;
+    return rc;
 }
 
 static void admin_room_list(struct rpc_call *call, const Admin__ListRoomsRequest *request)
 {
     const size_t requested = request->page_size ? request->page_size : ROOM_PAGE_STANDARD;
-    struct room_page page = {.call = call,
-                             .ask = request,
-                             .answer = ADMIN__LIST_ROOMS_RESPONSE__INIT,
-                             .max = MIN(requested, ROOM_PAGE_MAX)};
+    Admin__ListRoomsResponse answer = ADMIN__LIST_ROOMS_RESPONSE__INIT;
+    struct room_list_query query = {.search = request->search,
+                                    .after = span_text(request->page_token),
+                                    .max = MIN(requested, ROOM_PAGE_MAX)};
+    struct room_list_page page;
 
     if (!services_context_has_users(call))
         return;
-    page.team = read_team_spelling(services_context_view(call), request->team, &call->arena);
+    query.view = services_context_view(call);
+    if (request->team[0])
+        query.team = read_team_spelling(query.view, request->team, &call->arena);
     if (request->user[0]) {
-        page.user = directory_account_existing(call, request->user);
-        if (!page.user)
+        query.user = directory_account_existing(call, request->user);
+        if (!query.user)
             return;
-        READ_EACH (read_sessions_of, it, services_context_view(call), span_text(page.user),
-                   NULL)
-            room_page_note_session(&page, it.row);
-        READ_EACH (read_team_of, it, services_context_view(call), span_text(page.user), NULL)
-            room_page_note(&page, &page.teams, it.team);
     }
-    page.answer.rooms = arena_zeroed(&call->arena, page.max * sizeof(void *));
-    int rc = 0;
-    READ_EACH (read_room_page, it, services_context_view(call), SPAN_NONE, SIZE_MAX, &rc)
-        room_page_add(&page, it.room, it.row);
-    hashmap_done(&page.entered);
-    hashmap_done(&page.teams);
+    int rc = room_list_find(&query, &call->arena, &page);
+    if (rc >= 0)
+        rc = room_describe_page(call, &page, query.user, &answer);
     if (rc < 0)
         rpc_call_fail(call, rpc_status_of_err(rc), NULL, "the store cannot be read");
     else
-        rpc_call_finish(call, &page.answer.base);
+        rpc_call_finish(call, &answer.base);
 }
 
 /* ---- Changing --------------------------------------------------------------------------- */

@@ -162,10 +162,22 @@ static void session_add_stored(struct session_ask *own, const Store__SessionRow 
     }
 }
 
-/* Reads only those that may be on the page, and counts the others by their keys. */
+/* Reads only a session that may be on the page. */
+static int session_consider(struct span user, struct span id, void *arg)
+{
+    struct session_ask *own = arg;
+    READ_OWNED Store__SessionRow *row = NULL;
+
+    if (!admin_hooks_wants(&own->ask, user))
+        return 0;
+    const int rc = read_session(services_context_view(own->call), id, &row);
+    if (rc == 1 && !row->ended_us)
+        session_add_stored(own, row);
+    return MIN(rc, 0);
+}
+
 static int sessions_add_stored(struct session_ask *own, const struct statedb_view *view)
 {
-    uint64_t ended_count = 0;
     int rc = 0;
 
     if (own->ask.user) {
@@ -175,21 +187,8 @@ static int sessions_add_stored(struct session_ask *own, const struct statedb_vie
         }
         return rc;
     }
-    READ_EACH (read_session_keys, it, view, &rc) {
-        READ_OWNED Store__SessionRow *row = NULL;
-        own->stored_count++;
-        if (!admin_hooks_wants(&own->ask, it.user))
-            continue;
-        const int found = read_session(view, it.id, &row);
-        if (found < 0)
-            return found;
-        if (row && !row->ended_us)
-            session_add_stored(own, row);
-    }
-    if (rc == 0)
-        rc = read_session_keys_ended(view, &ended_count);
-    own->stored_count -= MIN(own->stored_count, ended_count);
-    return rc;
+    rc = read_session_keys_each(view, session_consider, own);
+    return rc < 0 ? rc : read_session_keys_count(view, &own->stored_count);
 }
 
 static struct span session_id(const Admin__Session *session)

@@ -1,35 +1,39 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "replication/read/read_session_keys.h"
 
-#include "base/util/cleanup.h"
+#include "replication/state/statedb_summary.h"
 
-struct read_session_keys read_session_keys_open(const struct statedb_view *view, int *ret_rc)
+static void session_keys_prefix(struct strbuf *key)
 {
-    CLEANUP(strbuf_done) struct strbuf key = {0};
-
-    strbuf_add_u32be(&key, KEYSPACE_GROUP);
-    return (struct read_session_keys){
-        .cursor = read_cursor_prefix(view, KEYSPACE_SESSIONS_OF, &key, ret_rc)};
+    strbuf_add_u32be(key, KEYSPACE_GROUP);
 }
 
-bool read_session_keys_next(struct read_session_keys *it)
-{
-    if (!read_cursor_next(&it->cursor))
-        return false;
-    it->user = keyspace_text_at(it->cursor.key, 0);
-    it->id = keyspace_tail(it->cursor.key, KEYSPACE_SESSION_SIZE);
-    return true;
-}
+static const struct statedb_summary_kind session_keys_all = {.cf = KEYSPACE_SESSIONS_OF,
+                                                             .prefix = session_keys_prefix};
+static const struct statedb_summary_kind session_keys_ended = {.cf = KEYSPACE_ENDED,
+                                                               .prefix = session_keys_prefix};
 
-int read_session_keys_ended(const struct statedb_view *view, uint64_t *ret_count)
+int read_session_keys_each(const struct statedb_view *view,
+                           int (*each)(struct span user, struct span id, void *arg), void *arg)
 {
-    CLEANUP(strbuf_done) struct strbuf key = {0};
     int rc = 0;
 
-    strbuf_add_u32be(&key, KEYSPACE_GROUP);
-    struct read_cursor cursor = read_cursor_prefix(view, KEYSPACE_ENDED, &key, &rc);
-    for (*ret_count = 0; read_cursor_next(&cursor);)
-        ++*ret_count;
-    read_cursor_done(&cursor);
+    STATEDB_SUMMARY_EACH (it, view, &session_keys_all, SPAN(""), &rc) {
+        const struct span user = statedb_summary_take_text(&it.key);
+        rc = each(user, it.key, arg);
+        if (rc < 0)
+            break;
+    }
+    return rc;
+}
+
+int read_session_keys_count(const struct statedb_view *view, uint64_t *ret_count)
+{
+    uint64_t ended_count = 0;
+    int rc = statedb_summary_count(view, &session_keys_all, ret_count);
+
+    if (rc == 0)
+        rc = statedb_summary_count(view, &session_keys_ended, &ended_count);
+    *ret_count -= MIN(*ret_count, ended_count);
     return rc;
 }

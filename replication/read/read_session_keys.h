@@ -1,17 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The stored sessions by user, also those that have ended, without reading their rows. Loop
- * with READ_EACH. */
+/* The stored sessions by user, from a summary of their keys (statedb_summary.h). Both functions
+ * return 0 or a storage error. Threads: any. */
 #pragma once
 
-#include "replication/read/read_cursor.h"
+#include <stdint.h>
 
-struct read_session_keys {
-    struct read_cursor cursor;
-    struct span user, id;
-};
+#include "base/util/span.h"
 
-struct read_session_keys read_session_keys_open(const struct statedb_view *view, int *ret_rc);
-bool read_session_keys_next(struct read_session_keys *it);
+struct statedb_view;
 
-/* Counts those that have ended. Returns 0 or an error. */
-int read_session_keys_ended(const struct statedb_view *view, uint64_t *ret_count);
+/* Calls each() for every session, also those that have ended, until it returns an error. */
+int read_session_keys_each(const struct statedb_view *view,
+                           int (*each)(struct span user, struct span id, void *arg), void *arg);
+
+/* Counts those that have not ended. */
+int read_session_keys_count(const struct statedb_view *view, uint64_t *ret_count);

@@ -80,6 +80,7 @@ void statedb_close(struct statedb *db)
     free(db->memo.value);
     rwlock_done(&db->walls.lock);
     statedb_memo_clear_walls(&db->walls);
+    statedb_summary_free_all(db);
     free(db);
 }
 
@@ -101,6 +102,7 @@ struct statedb_disk *statedb_exchange(struct statedb *db, struct statedb_disk *b
     for (size_t i = 0; i < STATEDB_OBSERVER_SLOTS; i++)
         if (db->observers[i])
             db->observers[i]->exchanged(db->observers[i]);
+    statedb_summary_void_all(db);
     rwlock_leave(&db->lock);
     db->flushed = db->applied = base->applied;
     db->is_failed = false;
@@ -449,6 +451,7 @@ int statedb_batch_commit(struct statedb_batch *b, uint64_t index, uint64_t term)
         read_cache_forget_rows(db->base->cache, &b->rows);
         for (size_t i = 0; i < STATEDB_OBSERVER_SLOTS; i++)
             batch_notify(b, db->observers[i]);
+        statedb_summary_note(db, &b->rows);
         if (b->rows.order[KEYSPACE_SETTINGS].count > 0)
             db->settings_version++;
         if (batch_changes_config(&b->rows))

@@ -43,9 +43,10 @@ struct statedb {
     struct statedb_memo memo;
     struct statedb_memo_walls walls;
 
-    /* Guards the seven fields below and the base's last keys. Only the owning thread changes
-     * them, except for the row order and the observers. The two cells are read without the
-     * lock. A thread that reads the base after unlocking must be registered as its reader. */
+    /* Guards the eight fields below and the base's last keys. Only the owning thread changes
+     * them, except for the row order, the observers and the summaries. The two cells are read
+     * without the lock. A thread that reads the base after unlocking must be registered as its
+     * reader. */
     struct rwlock lock;
     struct atomic_cell index;       /* of the last entry in rows */
     struct atomic_cell flush_count; /* flushes begun */
@@ -53,7 +54,8 @@ struct statedb {
     struct row_table sealed; /* being flushed: older than rows, newer than the database */
     struct statedb_disk *base;
     struct statedb_observer *observers[STATEDB_OBSERVER_SLOTS];
-    uint64_t settings_version; /* statedb_memo_version() */
+    struct statedb_summary *summaries; /* a list (statedb_summary.h) */
+    uint64_t settings_version;         /* statedb_memo_version() */
     /* Raised under the lock, and read without it. */
     struct atomic_cell user_versions[STATEDB_MEMO_USERS];
     struct atomic_cell config_version, accounts_version;
@@ -80,6 +82,11 @@ static inline bool statedb_core_is_beyond(const struct statedb *db, enum keyspac
     const struct span last = strbuf_span(&db->base->last_keys[cf]);
     return last.size == 0 || span_compare(key, last) > 0;
 }
+
+/* Under the write lock: notes the rows of a commit, or has all summaries start over. */
+void statedb_summary_note(struct statedb *db, const struct row_table *rows);
+void statedb_summary_void_all(struct statedb *db);
+void statedb_summary_free_all(struct statedb *db);
 
 /* Notes a failed read for this thread and in the view's batch. Returns rc. */
 int statedb_core_fail(const struct statedb_view *view, int rc);

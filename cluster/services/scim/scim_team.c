@@ -10,6 +10,7 @@
 #include "replication/read/read_node.h"
 #include "replication/read/read_team.h"
 #include "replication/read/read_wall.h"
+#include "replication/state/statedb_summary.h"
 
 enum { TEAM_STEP_USERS = 1000, TEAM_SETBACKS_MAX = 3 };
 
@@ -40,6 +41,51 @@ static bool team_describe(struct scim_request *r, const char *id, struct span na
     return false;
 }
 
+static void team_prefix(struct strbuf *key)
+{
+    keyspace_cluster(key, KEYSPACE_GROUP, KEYSPACE_CLUSTER_TEAM);
+}
+
+/* The number of users, and then the directory and the ID of each link. */
+static int team_summarize(struct span key, struct span value, struct strbuf *out)
+{
+    READ_OWNED Store__TeamRow *row =
+        read_cursor_unpack_in(NULL, value, &store__team_row__descriptor);
+    (void)key;
+
+    if (!row)
+        return ERR_CORRUPT;
+    const uint32_t user_count = row->user_count;
+    strbuf_add(out, span_of(&user_count, sizeof(user_count)));
+    for (size_t i = 0; i < row->n_links; i++) {
+        statedb_summary_add_text(out, row->links[i]->directory);
+        statedb_summary_add_text(out, row->links[i]->ldap_id);
+    }
+    return row->n_links > 0;
+}
+
+static const struct statedb_summary_kind team_links = {KEYSPACE_CLUSTER, team_prefix,
+                                                       team_summarize};
+
+/* For a group whose team has been renamed, merged or removed. */
+static int team_find_by_link(struct scim_request *r, const char *id, struct scim_team *ret_team)
+{
+    int rc = 0;
+
+    STATEDB_SUMMARY_EACH (it, r->view, &team_links, SPAN(""), &rc)
+        for (struct span links = span_from(it.value, sizeof(uint32_t)); links.size > 0;) {
+            READ_OWNED Store__TeamRow *row = NULL;
+            (void)statedb_summary_take_text(&links);
+            if (!span_is(statedb_summary_take_text(&links), id))
+                continue;
+            const int found = read_team(r->view, it.key.ptr, &row);
+            if (found < 0 ||
+                (found == 1 && team_describe(r, id, span_text(it.key.ptr), row, ret_team)))
+                return found;
+        }
+    return rc;
+}
+
 struct scim_team scim_team_find(struct scim_request *r, const Admin__ScimGroup *group)
 {
     READ_OWNED Store__TeamRow *row = NULL;
@@ -49,9 +95,7 @@ struct scim_team scim_team_find(struct scim_request *r, const Admin__ScimGroup *
     if (rc == 1 && team_describe(r, group->name, span_text(group->team), row, &team))
         return team;
     if (group->version != 0) /* a new group has no team yet */
-        READ_EACH (read_team_list, it, r->view, SPAN_NONE, &rc)
-            if (team_describe(r, group->name, it.name, it.row, &team))
-                break;
+        rc = team_find_by_link(r, group->name, &team);
     if (rc < 0)
         (void)scim_request_fail_store(r, rc);
     if (row && team.name && strcmp(row->merged_into, team.name) == 0)
@@ -112,12 +156,19 @@ bool scim_team_is_own_link(const Store__TeamLink *link, const void *arg)
 
 size_t scim_team_count_memberships(struct scim_request *r)
 {
+    const char *directory = team_directory(r);
     size_t count = 0;
+    int rc = 0;
 
-    READ_EACH (read_team_list, it, r->view, SPAN_NONE, NULL)
-        for (size_t i = 0; i < it.row->n_links; i++)
-            if (scim_team_is_own_link(it.row->links[i], r))
-                count += it.row->user_count;
+    STATEDB_SUMMARY_EACH (it, r->view, &team_links, SPAN(""), &rc) {
+        const uint32_t *user_count = (const void *)it.value.ptr;
+        for (struct span links = span_from(it.value, sizeof(*user_count)); links.size > 0;) {
+            count += span_is(statedb_summary_take_text(&links), directory) ? *user_count : 0;
+            (void)statedb_summary_take_text(&links);
+        }
+    }
+    if (rc < 0)
+        (void)scim_request_fail_store(r, rc);
     return count;
 }
 

@@ -85,25 +85,35 @@ static void session_query_count(struct admin_hooks_ask *ask, const struct user *
     ask->active_count += is_active;
 }
 
+static void session_query_user(struct admin_hooks_ask *ask, const struct user *u)
+{
+    if (ask->verb == ADMIN_HOOKS_COUNT) {
+        session_query_count(ask, u);
+        return;
+    }
+    if (ask->verb == ADMIN_HOOKS_LIST && !admin_hooks_wants(ask, span_text(u->name)))
+        return;
+    for (const struct live_session *next = u->live_sessions; next;) {
+        const struct live_session *l = next;
+        next = l->next;
+        session_query_live(ask, u, l);
+    }
+}
+
 static void session_query_worker(struct admin_hooks_ask *ask, struct im_worker *w)
 {
     void *value = NULL;
-    for (size_t position = 0; w->is_open && hashmap_next(&w->users, &position, NULL, &value);) {
-        const struct user *u = value;
-        const struct live_session *next = u->live_sessions;
-        if (ask->verb == ADMIN_HOOKS_COUNT) {
-            session_query_count(ask, u);
-            continue;
-        }
-        if ((ask->user && strcmp(ask->user, u->name) != 0) ||
-            (ask->verb == ADMIN_HOOKS_LIST && !admin_hooks_wants(ask, span_text(u->name))))
-            continue;
-        while (next) {
-            const struct live_session *l = next;
-            next = l->next;
-            session_query_live(ask, u, l);
-        }
+
+    if (!w->is_open)
+        return;
+    if (ask->user) {
+        value = hashmap_find(&w->users, span_text(ask->user));
+        if (value)
+            session_query_user(ask, value);
+        return;
     }
+    for (size_t position = 0; hashmap_next(&w->users, &position, NULL, &value);)
+        session_query_user(ask, value);
 }
 
 static void session_query_finish(struct session_query *r, int rc)

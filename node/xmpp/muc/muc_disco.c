@@ -12,6 +12,7 @@
 #include "node/xmpp/iq/iq_guest.h"
 #include "node/xmpp/muc/muc_iq.h"
 #include "node/xmpp/muc/muc_iq_owner.h"
+#include "node/xmpp/muc/muc_listing.h"
 #include "node/xmpp/pep/pep_batch.h"
 #include "proto/xmpp/core/disco.h"
 #include "proto/xmpp/core/rsm.h"
@@ -68,7 +69,7 @@ static bool disco_note_remote(uint64_t peer, const Peering__DirectoryEntry *entr
     return true;
 }
 
-static bool disco_add_room(struct disco_rooms *rooms, struct span room, const char *name)
+static bool disco_add_room(struct disco_rooms *rooms, struct span room, struct span name)
 {
     rooms->is_cut = rooms->count == rooms->max;
     if (rooms->is_cut)
@@ -77,7 +78,7 @@ static bool disco_add_room(struct disco_rooms *rooms, struct span room, const ch
     if (rooms->count++ == 0)
         rooms->first = rooms->last;
     disco_add_item(rooms->arena, rooms->query, rooms->last,
-                   name[0] ? arena_copy(rooms->arena, span_text(name)) : SPAN_NONE);
+                   name.size ? arena_copy(rooms->arena, name) : SPAN_NONE);
     return true;
 }
 
@@ -86,8 +87,14 @@ static void disco_add_remote(struct disco_rooms *rooms, struct span before)
 {
     while (rooms->remote &&
            (span_is_none(before) || span_compare(rooms->remote->room, before) < 0) &&
-           disco_add_room(rooms, rooms->remote->room, rooms->remote->name))
+           disco_add_room(rooms, rooms->remote->room, span_text(rooms->remote->name)))
         rooms->remote = rooms->remote->next;
+}
+
+static bool disco_add_local(const struct muc_listing_room *room, void *rooms)
+{
+    disco_add_remote(rooms, room->item.address);
+    return disco_add_room(rooms, room->item.address, room->item.name);
 }
 
 static void disco_service_items(struct xmpp_iq *iq, const struct xml_node *payload)
@@ -114,16 +121,8 @@ static void disco_service_items(struct xmpp_iq *iq, const struct xml_node *paylo
     rooms.after = rsm.after;
     read_peer_entries(xmpp_iq_view(iq), PEERING__DIRECTORY_ENTRY__KIND__ROOM, SPAN(""),
                       disco_note_remote, &rooms);
-    int rc = 0;
-    READ_EACH (read_room_page, it, xmpp_iq_view(iq), rsm.after, SIZE_MAX, &rc) {
-        if (!read_room_is_listed_for(xmpp_iq_view(iq), it.room, it.row, iq->requester) ||
-            read_wall_room_hides(xmpp_iq_view(iq), it.room, it.row, iq->requester))
-            continue;
-        disco_add_remote(&rooms, it.room);
-        if (!disco_add_room(&rooms, it.room, it.row->config->name))
-            break;
-    }
-    if (rc < 0) {
+    if (muc_listing_each(xmpp_iq_view(iq), iq->requester, rsm.after, disco_add_local, &rooms) <
+        0) {
         xmpp_iq_fail(iq, STANZA_ERROR_INTERNAL_SERVER_ERROR);
         return;
     }

@@ -8,12 +8,11 @@
 #include "base/util/cleanup.h"
 #include "base/util/strbuf.h"
 #include "node/xmpp/core/xmpp_iq.h"
+#include "node/xmpp/muc/muc_listing.h"
 #include "proto/xmpp/core/dataform.h"
 #include "proto/xmpp/core/xmpp_ns.h"
 #include "proto/xmpp/muc/channel_search.h"
 #include "replication/read/read_peer.h"
-#include "replication/read/read_room.h"
-#include "replication/read/read_wall_room.h"
 #include "replication/read/routing.h"
 
 enum muc_search_type { MUC_SEARCH_ALL, MUC_SEARCH_PERSISTENT, MUC_SEARCH_AD_HOC };
@@ -56,28 +55,20 @@ static void muc_search_offer(struct muc_search *s, struct channel_search_item it
     item.name = arena_copy(arena, item.name);
     item.description = arena_copy(arena, item.description);
     item.language = arena_copy(arena, item.language);
+    item.address_words = item.name_words = item.description_words = SPAN_NONE;
     memmove(&s->hits[place + 1], &s->hits[place], (s->count - place) * sizeof(s->hits[0]));
     s->hits[place] = (struct muc_search_hit){arena_copy(arena, strbuf_span(&key)), item};
     if (s->count < s->max)
         s->count++;
 }
 
-static void muc_search_local(struct muc_search *s, struct span room, const Store__RoomRow *row)
+static bool muc_search_local(const struct muc_listing_room *room, void *arg)
 {
-    const Store__RoomConfig *c = row->config;
+    struct muc_search *s = arg;
 
-    if (read_room_is_listed_for(xmpp_iq_view(s->iq), room, row, s->iq->requester) &&
-        !read_wall_room_hides(xmpp_iq_view(s->iq), room, row, s->iq->requester) &&
-        s->type != (c->is_persistent ? MUC_SEARCH_AD_HOC : MUC_SEARCH_PERSISTENT))
-        muc_search_offer(
-            s, (struct channel_search_item){.address = room,
-                                            .name = span_text(c->name),
-                                            .description = span_text(c->description),
-                                            .language = span_text(c->lang),
-                                            .has_details = true,
-                                            .users = row->occupant_count,
-                                            .is_open = !c->is_members_only && !c->password[0],
-                                            .is_anonymous = !c->is_open});
+    if (s->type != (room->is_persistent ? MUC_SEARCH_AD_HOC : MUC_SEARCH_PERSISTENT))
+        muc_search_offer(s, room->item);
+    return true;
 }
 
 static bool muc_search_remote(uint64_t peer, const Peering__DirectoryEntry *entry, void *arg)
@@ -104,10 +95,7 @@ static bool muc_search_run(struct muc_search *s)
     const struct rsm *rsm = &s->query.rsm;
 
     s->max = rsm->has_max && rsm->max < MUC_SEARCH_PAGE_MAX ? rsm->max : MUC_SEARCH_PAGE_MAX;
-    int rc = 0;
-    READ_EACH (read_room_page, it, xmpp_iq_view(iq), SPAN_NONE, SIZE_MAX, &rc)
-        muc_search_local(s, it.room, it.row);
-    if (rc < 0) {
+    if (muc_listing_each(xmpp_iq_view(iq), iq->requester, SPAN_NONE, muc_search_local, s) < 0) {
         xmpp_iq_fail(iq, STANZA_ERROR_INTERNAL_SERVER_ERROR);
         return false;
     }

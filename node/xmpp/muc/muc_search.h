@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Channel search (XEP-0433) over the public rooms of the MUC service, including those that peer
- * clusters host. Each page scans all rooms, so the server keeps no state between pages.
+ * clusters host. Each page is a search of its own, so the server keeps no state between pages.
  *
  * IQ handler (xmpp_iq.h). Threads: the user's worker. */
 #pragma once

@@ -151,24 +151,36 @@ struct xml_node *channel_search_form(struct arena *arena)
 
 /* ---- Results ---------------------------------------------------------------------------- */
 
-/* The terms that occur in a text, as a bit mask. Words are folded as the terms were. */
-static unsigned channel_terms_in(const struct search_words *terms, struct span text)
+void channel_search_words(struct span text, struct strbuf *out)
 {
-    unsigned found = 0;
+    CLEANUP(arena_done) struct arena arena = {0};
 
     while (text.size) {
-        struct span word = span_first(text, span_index(text, ' '));
-        text = span_from(text, word.size + 1);
-        CLEANUP(arena_done) struct arena arena = {0};
+        const struct span word = span_first(text, span_index(text, ' '));
         struct search_words parts = {0};
+        text = span_from(text, word.size + 1);
         search_words_add(&parts, word, &arena);
-        for (size_t i = 0; i < parts.count * terms->count; i++) {
-            const struct span part = parts.words[i / terms->count];
-            const struct span term = terms->words[i % terms->count];
-            if (memmem(part.ptr, part.size, term.ptr, term.size))
-                found |= 1U << (i % terms->count);
+        for (size_t i = 0; i < parts.count; i++) {
+            strbuf_add(out, parts.words[i]);
+            strbuf_add_byte(out, ' ');
         }
     }
+}
+
+/* The terms that occur in the words of a text, as a bit mask. */
+static unsigned channel_terms_in(const struct search_words *terms, struct span text,
+                                 struct span words)
+{
+    CLEANUP(strbuf_done) struct strbuf prepared = {0};
+    unsigned found = 0;
+
+    if (span_is_none(words)) {
+        channel_search_words(text, &prepared);
+        words = strbuf_span(&prepared);
+    }
+    for (size_t i = 0; i < terms->count; i++)
+        if (memmem(words.ptr, words.size, terms->words[i].ptr, terms->words[i].size))
+            found |= 1U << i;
     return found;
 }
 
@@ -181,11 +193,11 @@ bool channel_search_matches(const struct channel_search *search,
     if (!search->wants_rooms || item->users < search->users_min)
         return false;
     if (found != all && search->in_name)
-        found |= channel_terms_in(&search->terms, item->name);
+        found |= channel_terms_in(&search->terms, item->name, item->name_words);
     if (found != all && search->in_address)
-        found |= channel_terms_in(&search->terms, item->address);
+        found |= channel_terms_in(&search->terms, item->address, item->address_words);
     if (found != all && search->in_description)
-        found |= channel_terms_in(&search->terms, item->description);
+        found |= channel_terms_in(&search->terms, item->description, item->description_words);
     return found == all;
 }
 

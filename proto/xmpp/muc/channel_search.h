@@ -4,6 +4,7 @@
 
 #include <stdint.h>
 
+#include "base/util/strbuf.h"
 #include "proto/auth/search_words.h"
 #include "proto/xml/xml_node.h"
 #include "proto/xmpp/core/rsm.h"
@@ -22,6 +23,8 @@ struct channel_search {
 
 struct channel_search_item {
     struct span address, name, description, language;
+    /* channel_search_words() of the searched fields. SPAN_NONE: not prepared. */
+    struct span address_words, name_words, description_words;
     bool has_details; /* the following fields are known */
     uint32_t users;
     bool is_open, is_anonymous;
@@ -33,6 +36,9 @@ struct xml_node *channel_search_parse(const struct xml_node *payload, struct are
 
 /* `<search/>` with the form and its defaults. */
 struct xml_node *channel_search_form(struct arena *arena);
+
+/* Appends the words of a text, folded as the terms are, with spaces between them. */
+void channel_search_words(struct span text, struct strbuf *out);
 
 /* Whether every term occurs in one of the searched fields, ignoring case. */
 bool channel_search_matches(const struct channel_search *search,
