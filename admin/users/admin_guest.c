@@ -41,7 +41,7 @@ static Admin__Guest *guests_describe(struct rpc_call *call,
     guest->rooms = arena_zeroed(&call->arena, (guest->n_rooms + 1) * sizeof(char *));
     for (size_t i = 0; i < guest->n_rooms; i++)
         guest->rooms[i] = row->ended_us ? row->former_rooms[i]->room : row->rooms[i];
-    guest->state = UNCONST(guest_list_state(found->row));
+    guest->state = UNCONST(guest_list_state(services_context_view(call), found));
     guest->created_us =
         found->row->first_created_us ? found->row->first_created_us : found->row->created_us;
     guest->until_us = row->until_us;
@@ -76,7 +76,8 @@ static bool guests_filter(struct rpc_call *call, const char *room, const char *s
 static void guests_list(struct rpc_call *call, const Admin__ListGuestsRequest *request)
 {
     const size_t max = object_rpc_page_size(request->page_size, GUESTS_PAGE_MAX);
-    struct guest_list_filter filter = {.has_ended = request->with_ended};
+    struct guest_list_filter filter = {
+        .has_ended = request->with_ended, .after = request->page_token, .max = max + 1};
     Admin__GuestList list = ADMIN__GUEST_LIST__INIT;
     struct guest_list_guest *all = NULL;
 
@@ -95,7 +96,7 @@ static void guests_list(struct rpc_call *call, const Admin__ListGuestsRequest *r
     for (int i = 0; i < count && !list.next_page_token[0]; i++)
         if (list.n_guests == max)
             list.next_page_token = list.guests[max - 1]->guest;
-        else if (strcmp(all[i].address, request->page_token) > 0)
+        else
             list.guests[list.n_guests++] = guests_describe(call, &all[i]);
     rpc_call_finish(call, &list.base);
 }

@@ -3,21 +3,14 @@
 
 #include "admin/core/admin_hooks.h"
 #include "admin/users/admin_sessions.h"
-#include "base/event/loop.h"
-#include "base/util/container_of.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/directory/directory_search_rpc.h"
+#include "cluster/services/guest/guest_list.h"
 #include "presenced/admin/v1/admin.rpc.h"
-#include "replication/read/read_guest.h"
-#include "replication/replica.h"
-
-enum { CENSUS_STEP = 1000 }; /* guests per loop iteration, so that other calls can run */
 
 struct census {
-    struct message step;
     struct rpc_call *call;
     Admin__UserCounts counts;
-    struct span last; /* the last guest counted */
     bool counts_sessions;
 };
 
@@ -65,50 +58,22 @@ static void census_registered(struct rpc_call *call,
     census_search(call, DIRECTORY_INDEX_ENABLED, census_disabled);
 }
 
-/* Counts the guests, whom the directory index leaves out. */
-static void census_continue(struct message *message, void *owner)
-{
-    struct census *census = CONTAINER_OF(message, struct census, step);
-    const struct services_context *services = services_context_of(census->call);
-    size_t seen = 0;
-    int rc = 0;
-    (void)owner;
-
-    READ_EACH (read_guest_all, it, replica_view(services->replica), census->last, &rc) {
-        census->counts.guests++;
-        if (++seen == CENSUS_STEP) {
-            census->last = arena_copy(&census->call->arena, it.address);
-            break;
-        }
-    }
-    if (rc < 0 || !census->call->exchange)
-        census_finish(census, rc);
-    else if (seen == CENSUS_STEP)
-        loop_later(services->loop, &census->step);
-    else
-        census_search(census->call, 0, census_registered);
-}
-
-/* Never called: the loop stops only after its calls have ended. */
-static void census_dropped(struct message *message)
-{
-    (void)message;
-}
-
 static void admin_user_count_count(struct rpc_call *call,
                                    const Admin__CountUsersRequest *request)
 {
     if (!services_context_has_users(call))
         return;
     struct census *census = arena_zeroed(&call->arena, sizeof(*census));
-    census->step.deliver = census_continue;
-    census->step.discard = census_dropped;
     census->call = call;
-    census->last = SPAN_NONE;
     census->counts_sessions = !request->without_sessions;
     admin__user_counts__init(&census->counts);
     call->user = census;
-    loop_later(services_context_of(call)->loop, &census->step);
+    /* The directory index leaves guests out. */
+    const int rc = guest_list_count(services_context_view(call), &census->counts.guests);
+    if (rc < 0)
+        census_finish(census, rc);
+    else
+        census_search(call, 0, census_registered);
 }
 
 static const struct rpc_method admin_user_count_methods[] = {

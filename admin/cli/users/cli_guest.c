@@ -180,7 +180,7 @@ static int guests_run_end(struct cli_command *command)
 
     request.guest = UNCONST(command->args[0]);
     const int exit_code =
-        cli_command_confirm(command, "end for good the access of", request.guest);
+        cli_command_confirm(command, "permanently end the access of", request.guest);
     if (exit_code != 0)
         return exit_code;
     const Admin__Guest *guest = CLI_CALL(command, GuestService_End, &request);
@@ -238,7 +238,7 @@ static const struct cli_verb guests_verbs[] = {
     {"guest", "update", "GUEST --sponsor USER",
      "Name another sponsor; lapsed access comes back.", 0, 1, 1, .run = guests_run_update,
      .flags = guests_update_flags},
-    {"guest", "end", "GUEST [--yes]", "End a guest's access for good.", CLI_OPTION_YES, 1, 1,
+    {"guest", "end", "GUEST [--yes]", "End a guest's access permanently.", CLI_OPTION_YES, 1, 1,
      .run = guests_run_end},
     {"guest", "invitations", "[ROOM] [--sponsor USER]",
      "List the links that can still be used.", 0, 0, 1, .run = guests_run_invitations,

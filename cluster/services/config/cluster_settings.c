@@ -182,9 +182,9 @@ static const struct settings_key keys[] = {
                  "notices or read markers; 0: never."),
     SETTINGS_TEXT(struct cluster_settings, room_defaults.language, "rooms.default_language", "",
                   "The language of a new room, such as en."),
-    SETTINGS_CHOICE(
-        struct cluster_settings, guests.inviters, "guests.inviters", "nobody", inviters,
-        "Who may invite guests: nobody, administrators, or also the owners of rooms."),
+    SETTINGS_CHOICE(struct cluster_settings, guests.inviters, "guests.inviters", "nobody",
+                    inviters,
+                    "Lets nobody, administrators, or also the owners of rooms invite guests."),
     SETTINGS_TEXT(struct cluster_settings, guests.teams, "guests.inviter_teams", "",
                   "Only owners in these teams may invite guests; separate them by commas. "
                   "Empty: all owners."),

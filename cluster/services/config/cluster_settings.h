@@ -39,7 +39,7 @@ enum cluster_settings_contact {
 /* Which users may create rooms. */
 enum cluster_settings_create { CLUSTER_SETTINGS_CREATE_ALL, CLUSTER_SETTINGS_CREATE_ADMINS };
 
-/* Who may invite guests. Each choice includes the earlier ones. */
+/* The users allowed to invite guests. Each choice includes the earlier ones. */
 enum cluster_settings_inviters {
     CLUSTER_SETTINGS_INVITERS_NOBODY,
     CLUSTER_SETTINGS_INVITERS_ADMINS,

@@ -12,6 +12,8 @@ struct statedb_view;
 struct guest_list_filter {
     const char *room, *sponsor; /* bare addresses; NULL: any */
     bool has_ended;             /* also the guests without access */
+    const char *after;          /* only guests with a later address; may be NULL */
+    size_t max;                 /* of guests; 0: all */
 };
 
 struct guest_list_guest {
@@ -27,6 +29,9 @@ int guest_list_row(const struct statedb_view *view, const char *address, struct 
 int guest_list_guests(const struct statedb_view *view, const struct guest_list_filter *filter,
                       struct arena *arena, struct guest_list_guest **ret_guests);
 
+/* With those whose access has ended. Returns 0 or an error. */
+int guest_list_count(const struct statedb_view *view, uint64_t *ret_count);
+
 struct guest_list_invitation {
     char *id, *room, *sponsor, *note;
     uint64_t created_us, expires_us;
@@ -38,5 +43,6 @@ int guest_list_invitations(const struct statedb_view *view,
                            const struct guest_list_filter *filter, uint64_t now_us,
                            struct arena *arena, struct guest_list_invitation **ret_invitations);
 
-/* Guest.state of guest.proto, such as "expired". */
-const char *guest_list_state(const Store__UserRow *row);
+/* Guest.state of guest.proto, such as "expired". The caller checks for failed reads. */
+const char *guest_list_state(const struct statedb_view *view,
+                             const struct guest_list_guest *guest);

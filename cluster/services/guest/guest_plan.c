@@ -97,7 +97,7 @@ static struct guest_plan plan_audited(const struct guest_plan_caller *caller,
     return plan;
 }
 
-/* ---- Who may invite ---------------------------------------------------------------------- */
+/* ---- Permission to invite ---------------------------------------------------------------- */
 
 static struct cluster_settings_guests plan_settings(const struct statedb_view *view)
 {
@@ -518,7 +518,7 @@ struct guest_plan guest_plan_sweep(const struct guest_plan_caller *caller)
     plan.command->guest_change->guest = plan.guest;
     plan.command->guest_change->until_us = row->guest->ended_us;
     plan.sponsor = row->guest->sponsor[0] ? row->guest->sponsor : NULL;
-    plan.cause = guest_list_state(row);
+    plan.cause = guest_list_state(caller->view, &(struct guest_list_guest){plan.guest, row});
     return plan_audited(caller, plan, "system", "Guest/lapsed");
 }
 

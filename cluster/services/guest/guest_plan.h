@@ -107,7 +107,7 @@ struct guest_plan guest_plan_extend(const struct guest_plan_caller *caller, cons
 struct guest_plan guest_plan_take_over(const struct guest_plan_caller *caller,
                                        const char *guest, const char *sponsor);
 
-/* Ends the access for good. A user must be the sponsor; a room's owner removes the member
+/* Ends the access permanently. A user must be the sponsor; a room's owner removes the member
  * instead. */
 struct guest_plan guest_plan_end(const struct guest_plan_caller *caller, const char *guest);
 

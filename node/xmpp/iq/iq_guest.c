@@ -125,7 +125,8 @@ static void guest_answer_list(const struct xmpp_iq *iq, const struct guest_plan_
     const bool sees_all =
         room && read_room_affiliation(caller->view, span_text(room), iq->requester) >=
                     STORE__ROOM_AFFILIATION__AFFILIATION_ADMIN;
-    const struct guest_list_filter filter = {room, sees_all ? NULL : caller->user, true};
+    const struct guest_list_filter filter = {
+        .room = room, .sponsor = sees_all ? NULL : caller->user, .has_ended = true};
     const struct guest_plan_rules rules = guest_plan_rules(caller->view);
     struct xml_node *list = xml_node_new(iq->arena, "guests", XMPP_NS_GUEST);
     struct guest_list_invitation *invitations = NULL;

@@ -3,9 +3,12 @@
 
 #include "base/util/cleanup.h"
 #include "base/util/lookalike.h"
+#include "proto/auth/guest_name.h"
 #include "replication/apply/apply.h"
 #include "replication/apply/chat/apply_server_message.h"
+#include "replication/raft/level.h"
 #include "replication/raft/level_past.h"
+#include "replication/read/read_guest.h"
 
 static bool nick_is_imitation(struct apply *a, const char *nick)
 {
@@ -25,4 +28,14 @@ bool apply_nick_is_servers(struct apply *a, const char *nick)
         apply_has_level(a, LEVEL_WEBHOOKS))
         return true;
     return nick_is_imitation(a, nick) && apply_has_level(a, LEVEL_LOOKALIKE_NICKS);
+}
+
+bool apply_nick_imitates_guest(struct apply *a, const char *nick, struct span address)
+{
+    CLEANUP(strbuf_done) struct strbuf folded = {0}, mark = {0};
+
+    lookalike_fold(span_text(nick), &folded);
+    lookalike_fold(SPAN(GUEST_NAME_MARK), &mark);
+    return span_has_suffix(strbuf_span(&folded), strbuf_span(&mark)) &&
+           apply_has_level(a, LEVEL_GUESTS) && !read_guest_is(a->view, address);
 }

@@ -446,7 +446,7 @@ void apply_room_row_put_member(struct apply *a, struct apply_room_row *room,
 bool apply_room_row_is_reserved(struct apply *a, struct span room, const char *nick,
                                 struct span address)
 {
-    if (apply_nick_is_servers(a, nick))
+    if (apply_nick_is_servers(a, nick) || apply_nick_imitates_guest(a, nick, address))
         return true;
     keyspace_room_text(&a->key, a->group, KEYSPACE_ROOM_RESERVED, room, span_text(nick));
     return apply_has(a, KEYSPACE_ROOMS) && !span_equal(strbuf_span(&a->value), address);

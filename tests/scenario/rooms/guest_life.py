@@ -232,6 +232,19 @@ def a_test_of_a_contact_knows_guests():
 
 
 @case
+def a_guest_whom_a_later_wall_excludes_is_shown_as_walled():
+    at = new_node()
+    visit = Visit(at).admit()
+    at.ctl("team", "join", "traders", visit.sponsor)
+    expect(visit.state() == "active")
+    at.ctl("wall", "add", "outside", "traders", "--domains", "*", "--yes")
+    expect(visit.state() == "walled" and "walled" in at.ctl("guest", "list").stdout)
+    at.ctl("wall", "remove", "outside", "--yes")
+    expect(visit.state() == "active")
+    visit.enter()
+
+
+@case
 def another_sponsor_brings_a_guest_back_without_the_gap():
     at, visit, other = node(), Visit(node()).admit(), Visit(node())
     link = visit.invite()

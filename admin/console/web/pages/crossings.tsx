@@ -9,7 +9,7 @@ import { Action } from "../ui/action";
 import { endOfDay } from "../ui/end_of_day";
 import { Person } from "../ui/person";
 import { ListTable } from "../ui/table";
-import { Section } from "../ui/widgets";
+import { Check, Section } from "../ui/widgets";
 
 interface Admission {
   user: string;
@@ -98,14 +98,7 @@ export function Crossings() {
   const [withEnded, setWithEnded] = useState(false);
   const tools = (
     <>
-      <label>
-        <input
-          type="checkbox"
-          checked={withEnded}
-          onChange={(e) => setWithEnded(e.currentTarget.checked)}
-        />{" "}
-        {t("Also ended ones")}
-      </label>
+      <Check name={t("Also ended ones")} set={setWithEnded} />
       <Tools />
     </>
   );

@@ -8,7 +8,7 @@ import { Action } from "../ui/action";
 import { endOfDay } from "../ui/end_of_day";
 import { Person } from "../ui/person";
 import { ListTable } from "../ui/table";
-import { CopyButton, Section, UserLink } from "../ui/widgets";
+import { Check, CopyButton, Section, UserLink } from "../ui/widgets";
 
 interface Invitation {
   room: string;
@@ -51,6 +51,7 @@ function stateText({ state }: Guest): string {
   const texts: Record<string, string> = {
     active: t("Active"),
     disabled: t("Disabled"),
+    walled: t("Behind a wall"),
     expired: t("Expired"),
     "no-sponsor": t("No sponsor"),
     "no-room": t("No room"),
@@ -98,16 +99,7 @@ function GuestActions({ guest, name, state }: Guest) {
 
 function GuestList() {
   const [withEnded, setWithEnded] = useState(false);
-  const tools = (
-    <label>
-      <input
-        type="checkbox"
-        checked={withEnded}
-        onChange={(e) => setWithEnded(e.currentTarget.checked)}
-      />{" "}
-      {t("Also ended ones")}
-    </label>
-  );
+  const tools = <Check name={t("Also ended ones")} set={setWithEnded} />;
   return (
     <Section title={t("Guests")} command="guest list" tools={tools}>
       <ListTable

@@ -366,6 +366,23 @@ static void walls_follow_the_sponsor(void **state)
     assert_string_equal(invite(3, WORK, STORE_BOB, 5), "walled");
 }
 
+static void only_a_guest_has_the_mark_in_its_nick(void **state)
+{
+    static const char *const marked[] = {"Al (guest)", "Al(Guest)", "Al (gu\u0435st) "};
+    (void)state;
+
+    admit_kim();
+    for (size_t i = 0; i < COUNT_OF(marked); i++) {
+        assert_string_equal(act('a', ROOMCASE_SHOW, marked[i], ""), "nick-conflict");
+        assert_string_equal(act('a', ROOMCASE_REGISTER, marked[i], ""), "nick-conflict");
+    }
+    assert_string_equal(act('a', ROOMCASE_AFFILIATE, STORE_BOB, "mBo (guest)"),
+                        "nick-conflict");
+    assert_string_equal(act('a', ROOMCASE_SHOW, "Guest desk", ""), "");
+    assert_done(store_bind(s, 'k', KIM, "phone", true));
+    assert_string_equal(act('k', ROOMCASE_SHOW, "Kim (guest)", ""), "");
+}
+
 static void links_rooms_and_guests_have_limits(void **state)
 {
     unsigned number = 1;
@@ -415,6 +432,7 @@ int main(void)
         TEST(a_restored_room_has_its_guests_again),
         TEST(a_restored_guest_needs_a_sponsor),
         TEST(walls_follow_the_sponsor),
+        TEST(only_a_guest_has_the_mark_in_its_nick),
         TEST(links_rooms_and_guests_have_limits),
     };
 
