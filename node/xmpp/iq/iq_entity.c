@@ -25,7 +25,8 @@
 #include "replication/read/read.h"
 #include "replication/read/read_privacy.h"
 
-bool iq_entity_is_shown(const struct xmpp_iq *iq)
+/* Whether the requester is a subscriber, and no list denies it stanzas of this kind. */
+static bool entity_admits(const struct xmpp_iq *iq, enum read_privacy_kind kind)
 {
     READ_OWNED Store__RosterRow *row = NULL;
     if (span_is_none(iq->to.local) || span_equal(address_full(&iq->to), iq->requester))
@@ -37,8 +38,13 @@ bool iq_entity_is_shown(const struct xmpp_iq *iq)
     const bool is_shown = row->is_from;
     const struct span from =
         iq->xmpp ? session_info_address(iq->xmpp->session) : iq->stanza->from;
-    return is_shown && read_privacy_blocks(xmpp_iq_view(iq), address_bare(&iq->to),
-                                           READ_PRIVACY_PRESENCE_OUT, from) == 0;
+    return is_shown &&
+           read_privacy_blocks(xmpp_iq_view(iq), address_bare(&iq->to), kind, from) == 0;
+}
+
+bool iq_entity_is_shown(const struct xmpp_iq *iq)
+{
+    return entity_admits(iq, READ_PRIVACY_PRESENCE_OUT);
 }
 
 /* The server's own caps node gives the same result as no node. Other nodes are unknown. */
@@ -124,12 +130,14 @@ void iq_entity_disco(struct xmpp_iq *iq, const struct xml_node *payload)
 {
     struct span node = SPAN_NONE;
     const enum disco_request request = disco_parse(payload, &node);
+    /* The answers name no resource, and must be the same while the user is invisible. */
+    const bool is_admitted = entity_admits(iq, READ_PRIVACY_IQ);
 
     if (iq->stanza->type != STANZA_GET || request == DISCO_NONE)
         xmpp_iq_fail(iq, STANZA_ERROR_BAD_REQUEST);
-    else if (request == DISCO_ITEMS && !iq_entity_is_shown(iq)) /* XEP-0030, 8 */
+    else if (request == DISCO_ITEMS && !is_admitted) /* XEP-0030, 8 */
         xmpp_iq_result(iq, disco_items(iq->arena, node));
-    else if (!iq_entity_is_shown(iq))
+    else if (!is_admitted)
         xmpp_iq_fail(iq, STANZA_ERROR_SERVICE_UNAVAILABLE);
     else if (request == DISCO_INFO)
         entity_info(iq, node);

@@ -9,8 +9,8 @@
 struct xml_node;
 struct xmpp_iq;
 
-/* Whether the requester may see the queried account's presence. Only then is the account's
- * existence revealed (RFC 6121, 8.5.1; XEP-0030, 8). */
+/* Whether the requester may see the queried account's presence. Only subscribers learn that
+ * the account exists (RFC 6121, 8.5.1; XEP-0030, 8). */
 bool iq_entity_is_shown(const struct xmpp_iq *iq);
 
 void iq_entity_disco(struct xmpp_iq *iq, const struct xml_node *payload);

@@ -10,6 +10,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "support"))
 import cases
 from cases import case, expect, wait_for
 from clusterwork import close, cluster, online, resume, sees
+from events import publish
 from people import (
     answer_to,
     asked,
@@ -86,6 +87,27 @@ def invisibility_survives_resumption():
         change(ann, payload)
         for wire in (ben, phone):
             sees(wire, ann.jid, kind=kind)
+
+
+@case
+def discovery_does_not_change_with_invisibility():
+    node = friends("ida", "joe")[0]
+    ida, joe = online(node, "ida", "desk"), online(node, "joe", "desk")
+
+    def discovered():
+        query = "<query xmlns='http://jabber.org/protocol/disco#{}'/>"
+        answers = [joe.ask(query.format(kind), to=bare("ida")) for kind in ("info", "items")]
+        return [(condition(answer), show(answer[-1])) for answer in answers]
+
+    publish(ida, "urn:example:mood", "now", "presence", "<calm xmlns='urn:example:mood'/>")
+    visible = discovered()
+    expect(visible[0][0] == DONE and "urn:example:mood" in visible[1][1], visible)
+    change(ida, INVISIBLE, "<active name='off'/>")
+    expect(discovered() == visible, discovered())
+    change(ida, "<active/>")
+    ida.ask(f"<block xmlns='urn:xmpp:blocking'><item jid='{bare('joe')}'/></block>", "set")
+    blocked = discovered()
+    expect(blocked[0][0] == "service-unavailable" and "mood" not in blocked[1][1], blocked)
 
 
 @case
