@@ -31,5 +31,7 @@ enum {
     LEVEL_CANCELLED_CALLS = 6,  /* cancelling a call does not read the conversation */
     LEVEL_REVIEWS = 6,          /* content rules, and the review list */
     LEVEL_GUESTS = 6,           /* guests and their invitations */
+    LEVEL_REMOVED_PREFS = 6,    /* a removed user's archive preferences name accounts */
+    LEVEL_BOOKMARK_TIMES = 6,   /* a bookmark that is saved again keeps its time */
     LEVEL_SERVER_COPIES = 6, /* the server's messages are copies only with the same content */
 };

@@ -19,6 +19,7 @@
 struct statedb_view;
 
 #define READ_CONVERSATION_POSITIONS "urn:xmpp:mds:displayed:0"  /* XEP-0490 */
+#define READ_CONVERSATION_BOOKMARKS "urn:xmpp:bookmarks:1"      /* XEP-0402 */
 #define READ_CONVERSATION_OPTIONS   "urn:presenced:inbox:0"     /* muted, hidden */
 #define READ_CONVERSATION_ROOMS     "urn:presenced:inbox:rooms" /* only has notifications */
 

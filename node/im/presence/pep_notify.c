@@ -60,7 +60,8 @@ bool pep_notify_is_trusted(const struct statedb_view *view, struct span owner,
 static bool pep_notify_is_private(struct span node)
 {
     return span_is(node, READ_CONVERSATION_OPTIONS) ||
-           span_is(node, READ_CONVERSATION_POSITIONS) || span_is(node, "urn:xmpp:bookmarks:1");
+           span_is(node, READ_CONVERSATION_POSITIONS) ||
+           span_is(node, READ_CONVERSATION_BOOKMARKS);
 }
 
 bool pep_notify_may_see(const struct statedb_view *view, struct span owner, struct span node,

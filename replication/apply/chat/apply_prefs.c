@@ -159,6 +159,29 @@ static bool prefs_names(char *const *names, size_t count, struct span with)
     return false;
 }
 
+void apply_prefs_add(struct apply *a, struct span user, char *jid, bool is_never)
+{
+    Store__ArchivePrefs standard = STORE__ARCHIVE_PREFS__INIT;
+
+    standard.default_mode = STORE__ARCHIVE_PREFS__DEFAULT__ALWAYS;
+    keyspace_text(&a->key, a->group, user);
+    Store__ArchivePrefs *prefs = APPLY_GET(a, KEYSPACE_PREFS, store__archive_prefs);
+    prefs = prefs ? prefs : &standard;
+    char ***names = is_never ? &prefs->never : &prefs->always;
+    size_t *count = is_never ? &prefs->n_never : &prefs->n_always;
+    if (*count >= PREFS_NAMES_MAX ||
+        prefs_names(*names, *count, address_bare_of(span_text(jid))))
+        return;
+    char **longer = arena_zeroed(a->arena, (*count + 1) * sizeof(char *));
+    for (size_t i = 0; i < *count; i++)
+        longer[i] = (*names)[i];
+    longer[(*count)++] = jid;
+    *names = longer;
+    apply_put(a, KEYSPACE_PREFS, &prefs->base);
+    prefs_mention(a, user, span_text(jid), true);
+    prefs_note(a, user, STORE__COUNTERS_ROW__PREFS__STORED);
+}
+
 bool apply_prefs_archives(struct apply *a, struct span user, struct span with, bool is_off)
 {
     const Store__ArchivePolicy__Kind policy = apply_policy_of(a, user);

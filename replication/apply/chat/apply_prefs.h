@@ -17,6 +17,9 @@ void apply_prefs_index(struct apply *a, struct span user, bool is_added);
 /* Level 5. Indexes the next few preferences that were stored before that level. */
 void apply_prefs_index_step(struct apply *a);
 
+/* Adds an entry to the list `never` or `always`, unless that is full or has the address. */
+void apply_prefs_add(struct apply *a, struct span user, char *jid, bool is_never);
+
 /* Replaces an address in the user's preferences, or with SPAN_NONE removes it. Call
  * apply_prefs_rename_all() first, which deletes the address's index entries. */
 void apply_prefs_rename(struct apply *a, struct span user, struct span from, struct span to);

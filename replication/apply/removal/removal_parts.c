@@ -105,7 +105,7 @@ static void part_room_vcard(struct apply *a, const struct part *p)
     apply_put_bytes(a, KEYSPACE_ROOMS, p->value);
 }
 
-static char *part_blocked_jid(struct apply *a, const struct part *p)
+static char *part_named_jid(struct apply *a, const struct part *p)
 {
     CLEANUP(strbuf_done) struct strbuf jid = {0};
 
@@ -113,10 +113,21 @@ static char *part_blocked_jid(struct apply *a, const struct part *p)
     return apply_text(a, strbuf_span(&jid));
 }
 
+static void part_prefs(struct apply *a, const struct part *p)
+{
+    if (!p->saved->second) {
+        part_own_row(a, p);
+        return;
+    }
+    const Store__ArchivePrefs *one = APPLY_UNPACK(a, p->value, store__archive_prefs);
+    if (one && apply_has_user(a, span_text(p->first)))
+        apply_prefs_add(a, span_text(p->first), part_named_jid(a, p), one->n_never > 0);
+}
+
 static void part_block(struct apply *a, const struct part *p)
 {
     Store__BlockSet set = STORE__BLOCK_SET__INIT;
-    char *jid = part_blocked_jid(a, p);
+    char *jid = part_named_jid(a, p);
 
     set.user = p->first;
     set.add = &jid;
@@ -132,7 +143,7 @@ static void part_privacy(struct apply *a, const struct part *p)
     if (!list || list->n_items == 0 || !apply_has_user(a, span_text(p->first)))
         return;
     if (p->saved->second)
-        list->items[0]->value = part_blocked_jid(a, p);
+        list->items[0]->value = part_named_jid(a, p);
     apply_block_restore(a, span_text(p->first), list, p->saved->is_default);
 }
 
@@ -235,7 +246,7 @@ static void part_pubsub(struct apply *a, const struct part *p)
 
 static void (*const part_handlers[])(struct apply *, const struct part *) = {
     [READ_REMOVAL_PART(ITEM)] = part_own_row,
-    [READ_REMOVAL_PART(PREFS)] = part_own_row,
+    [READ_REMOVAL_PART(PREFS)] = part_prefs,
     [READ_REMOVAL_PART(INBOX)] = part_inbox,
     [READ_REMOVAL_PART(ROOM_VCARD)] = part_room_vcard,
     [READ_REMOVAL_PART(BLOCK)] = part_block,

@@ -1,13 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "replication/apply/removal/removal_save.h"
 
+#include "base/util/cleanup.h"
 #include "base/util/decimal.h"
 #include "proto/rpc/rpc_message.h"
 #include "replication/apply/compliance/apply_wall_leaver.h"
 #include "replication/apply/peer/apply_own_entry.h"
+#include "replication/apply/removal/removal_table.h"
 #include "replication/apply/user/apply_address.h"
 #include "replication/apply/user/pubsub_lookup.h"
 #include "replication/apply/user/pubsub_privilege.h"
+#include "replication/raft/level.h"
 #include "replication/read/read_contact_group.h"
 #include "replication/read/read_identity.h"
 #include "replication/read/read_object.h"
@@ -258,6 +261,74 @@ static void save_blocks_of_others(struct apply *a, struct removal *r, struct spa
     }
 }
 
+/* ---- Archive preferences ---------------------------------------------------------------- */
+
+static ProtobufCBinaryData save_packed(struct apply *a, const Store__ArchivePrefs *prefs)
+{
+    CLEANUP(strbuf_done) struct strbuf bytes = {0};
+
+    rpc_message_pack(&prefs->base, &bytes);
+    return save_bytes(a, strbuf_span(&bytes));
+}
+
+/* The account that an entry names, or NULL. Preferences keep a removed user's address until the
+ * grace period ends. */
+static Store__RemovalSubject *save_preferred(struct apply *a, struct span address)
+{
+    Store__RemovalSubject *subject = save_user(a, address);
+
+    if (subject->identity[0])
+        return subject;
+    const Store__RemovalRow *row = removal_table_get(a, removal_table_last_holder(a, address));
+    return row && row->user && row->subject->identity[0] ? row->subject : NULL;
+}
+
+/* Moves each entry that names an account into a part of its own, because the account may be
+ * renamed or removed. That part's value has only this entry. */
+static void save_prefs_entries(struct apply *a, struct removal *r, Store__ArchivePrefs *prefs,
+                               bool is_never)
+{
+    char **names = is_never ? prefs->never : prefs->always;
+    size_t *count = is_never ? &prefs->n_never : &prefs->n_always;
+    size_t kept = 0;
+
+    for (size_t i = 0; i < *count; i++) {
+        const struct span address = address_bare_of(span_text(names[i]));
+        Store__RemovalSubject *named = save_preferred(a, address);
+        Store__ArchivePrefs one = STORE__ARCHIVE_PREFS__INIT;
+        if (!named) {
+            names[kept++] = names[i];
+            continue;
+        }
+        Store__RemovalPart *part =
+            save_part(a, r, READ_REMOVAL_PART(PREFS), r->row->subject, named);
+        one.always = one.never = &names[i];
+        one.n_always = !is_never;
+        one.n_never = is_never;
+        part->name = names[i] + address.size;
+        part->value = save_packed(a, &one);
+    }
+    *count = kept;
+}
+
+static void save_prefs(struct apply *a, struct removal *r, struct span user)
+{
+    keyspace_text(&a->key, a->group, user);
+    if (!apply_has(a, KEYSPACE_PREFS))
+        return;
+    Store__RemovalPart *rest = save_own(a, r, READ_REMOVAL_PART(PREFS));
+    Store__ArchivePrefs *prefs = apply_has_level(a, LEVEL_REMOVED_PREFS)
+                                     ? APPLY_GET(a, KEYSPACE_PREFS, store__archive_prefs)
+                                     : NULL;
+    if (!prefs) {
+        rest->value = save_value(a, KEYSPACE_PREFS);
+        return;
+    }
+    save_prefs_entries(a, r, prefs, false);
+    save_prefs_entries(a, r, prefs, true);
+    rest->value = save_packed(a, prefs);
+}
+
 /* ---- Items and the inbox ---------------------------------------------------------------- */
 
 /* The rows of `items` that begin with a->key. A part's key is what follows the owner. */
@@ -406,9 +477,8 @@ struct removal removal_save_user(struct apply *a, struct span user)
     counters->roster_count = counters->pending_count = counters->block_count = 0;
     counters->has_privacy = r.row->user->has_contact_groups = false;
 
+    save_prefs(a, &r, user);
     keyspace_text(&a->key, a->group, user);
-    if (apply_has(a, KEYSPACE_PREFS))
-        save_own(a, &r, READ_REMOVAL_PART(PREFS))->value = save_value(a, KEYSPACE_PREFS);
     save_items(a, &r, READ_REMOVAL_PART(ITEM));
     save_inbox(a, &r, user);
     save_lists(a, &r, user, SPAN_NONE);

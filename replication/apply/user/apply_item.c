@@ -11,6 +11,7 @@
 #include "replication/apply/user/apply_pubsub.h"
 #include "replication/raft/level.h"
 #include "replication/raft/level_past.h"
+#include "replication/read/read_conversation.h"
 #include "replication/read/read_wall.h"
 
 /* ---- Rows ------------------------------------------------------------------------------- */
@@ -298,7 +299,8 @@ static void item_drop(struct apply *a, const struct item_change *change, uint64_
     item_count(a, change, 0, -(int64_t)row->payload.len);
 }
 
-static void item_drop_id(struct apply *a, const struct item_change *change)
+/* Returns the removed item, or NULL. */
+static const Store__ItemRow *item_drop_id(struct apply *a, const struct item_change *change)
 {
     const uint64_t number =
         item_number(a, change->user, change->step->node, change->step->item);
@@ -306,6 +308,7 @@ static void item_drop_id(struct apply *a, const struct item_change *change)
         number ? item_row(a, change->user, change->step->node, number) : NULL;
     if (row)
         item_drop(a, change, number, row);
+    return row;
 }
 
 /* Removes the oldest items until the node is within its limit. */
@@ -342,12 +345,15 @@ static void item_publish(struct apply *a, const struct item_change *change)
     const struct span node = span_text(change->step->node);
     Store__ItemRow row = STORE__ITEM_ROW__INIT;
 
-    item_drop_id(a, change);
+    const Store__ItemRow *former = item_drop_id(a, change);
+    /* Without a read position, a room's unread messages count from its bookmark's time. */
+    const bool keeps_time = former && span_is(node, READ_CONVERSATION_BOOKMARKS) &&
+                            apply_has_level(a, LEVEL_BOOKMARK_TIMES);
     row.id = change->step->item;
     row.payload = change->step->payload;
     if (a->session)
         row.publisher = apply_session_address(a);
-    row.stamp_us = a->stamp_us;
+    row.stamp_us = keeps_time ? former->stamp_us : a->stamp_us;
     keyspace_item_number(&a->key, a->group, change->user, node, change->number);
     apply_put_new(a, KEYSPACE_ITEMS, &row.base);
     keyspace_item_id(&a->key, a->group, change->user, node, span_text(row.id));
@@ -398,7 +404,7 @@ static void item_retract(struct apply *a, struct item_change *change)
             : NULL;
 
     change->publisher = item ? item->publisher : NULL;
-    item_drop_id(a, change);
+    (void)item_drop_id(a, change);
     if (s->is_told || !change->node->options->is_retract_quiet)
         item_notify(a, change);
 }

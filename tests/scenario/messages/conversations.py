@@ -187,6 +187,23 @@ def the_last_announcements_are_kept():
 
 
 @case
+def saving_a_bookmark_again_leaves_the_room_unread():
+    me, owner = (online(name) for name in people("me", "owner"))
+    room = occupant.create(owner, persistentroom=1)
+
+    def post(text):
+        occupant.say(owner, room, text)
+        occupant.hear(owner, room, text)
+
+    post("before the bookmark")
+    inbox.bookmark(me, room)
+    post("after it")
+    expect(unread(me) == {room: 1}, unread(me))
+    inbox.bookmark(me, room, "<nick>Me</nick>")
+    expect(unread(me) == {room: 1}, unread(me))
+
+
+@case
 def rooms_appear_by_themselves():
     names = people("me", "owner")
     me, owner = interested(names[0], ROOMS), online(names[1])

@@ -116,6 +116,40 @@ def a_former_holder_returns_under_another_name():
     expect("directory_uri" in done.stderr, done.stderr)
 
 
+def preferences(name, **lists):
+    """Stores the lists, if any are given. Returns the default mode and the stored lists."""
+    mam, wire = "urn:xmpp:mam:2", signed_in(node(), name)
+    if lists:
+        inner = "".join(
+            f"<{kind}>{''.join(f'<jid>{jid}</jid>' for jid in jids)}</{kind}>"
+            for kind, jids in lists.items()
+        )
+        wire.ask(f"<prefs xmlns='{mam}' default='roster'>{inner}</prefs>", "set")
+    prefs = wire.ask(f"<prefs xmlns='{mam}'/>")[0]
+    wire.leave()
+    stored = ({jid.text for jid in prefs.find(f"{{{mam}}}{kind}")} for kind in ("always", "never"))
+    return prefs.get("default"), *stored
+
+
+@case
+def a_removed_users_archive_preferences_follow_the_accounts():
+    never = ("stays", "early", "late", "returns")
+    node().add_users("picky", "maiden", *never)
+    far = "far@away.example"
+    preferences("picky", always=[bare("maiden"), far], never=[bare(name) for name in never])
+    for name in ("early", "picky", "late", "returns"):
+        remove("user", name)
+    node().ctl("user", "rename", "maiden", "married")
+    node().add_users("maiden", "early", "late")
+    restore("user", "picky")
+    found = preferences("picky")
+    expect(found == ("roster", {bare("married"), far}, {bare("stays")}), found)
+    restore("user", "returns", "--as", "returned")
+    node().ctl("user", "rename", "stays", "stayed")
+    found = preferences("picky")
+    expect(found[2] == {bare("stayed"), bare("returned")}, found)
+
+
 @case
 def an_erasure_is_final_and_spares_the_holder_of_the_user_id():
     node().add_users("old")
