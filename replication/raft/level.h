@@ -33,5 +33,6 @@ enum {
     LEVEL_GUESTS = 6,           /* guests and their invitations */
     LEVEL_REMOVED_PREFS = 6,    /* a removed user's archive preferences name accounts */
     LEVEL_BOOKMARK_TIMES = 6,   /* a bookmark that is saved again keeps its time */
+    LEVEL_DUPLICATE_STEPS = 6,  /* the archive of a removed duplicate is deleted in steps */
     LEVEL_SERVER_COPIES = 6, /* the server's messages are copies only with the same content */
 };

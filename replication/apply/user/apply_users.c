@@ -475,9 +475,10 @@ static void directory_save(struct apply *a, struct span user)
 }
 
 /* The order of the writes is part of the state's hash, and must not change. removal: NULL if
- * the user lives on at a peer, so that other users' rows stay. */
+ * the user lives on at a peer, so that other users' rows stay; is_stepwise then leaves the
+ * archive to a purge. */
 static void directory_erase(struct apply *a, char *name, const Store__UserRow *former,
-                            const Store__UserRemove *removal, bool is_moved)
+                            const Store__UserRemove *removal, bool is_stepwise)
 {
     const bool is_everywhere = removal != NULL;
     const struct span user = span_text(name);
@@ -511,7 +512,7 @@ static void directory_erase(struct apply *a, char *name, const Store__UserRow *f
     } else {
         apply_roster_forget_own(a, user);
         apply_block_forget_own(a, user);
-        (is_moved ? apply_purge_moved : apply_message_forget_own)(a, user);
+        (is_stepwise ? apply_purge_moved : apply_message_forget_own)(a, user);
         keyspace_text(&a->key, a->group, user);
         apply_delete(a, KEYSPACE_PREFS);
     }
@@ -590,5 +591,5 @@ void apply_users_remove(struct apply *a, const Store__UserRemove *c)
     }
     directory_erase(a, c->user, former,
                     !apply_peer_of(a, user) && !apply_homes_is_at_peer(a, user) ? c : NULL,
-                    false);
+                    apply_has_level(a, LEVEL_DUPLICATE_STEPS));
 }

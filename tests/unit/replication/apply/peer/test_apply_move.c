@@ -463,6 +463,34 @@ static void a_return_does_not_double_an_archive_that_is_still_being_deleted(void
     assert_int_equal(archived(&east, STORE_BOB), MANY);
 }
 
+static void the_archive_of_a_removed_duplicate_is_deleted_in_steps(void **state)
+{
+    enum { MANY = 400 };
+    Store__UserRemove step = STORE__USER_REMOVE__INIT;
+    CLEANUP(strbuf_done) struct strbuf user = {0};
+    (void)state;
+
+    for (size_t i = ARCHIVED; i < MANY; i++)
+        (void)write_to(&east, STORE_BOB, STORE_ALICE);
+    (void)store_user(&west.s, ROBERT); /* before either knows of the other's */
+    (void)store_rename(&east.s, STORE_BOB, ROBERT);
+    run_to_end();
+    assert_int_equal(store_remove(&east.s, ROBERT).outcome, DONE);
+    step.is_purge_step = true;
+    step.rows_max = 100;
+    size_t count = 0;
+    for (; read_purge_pending(view(&east), &user) > 0; count++) {
+        step.user = user.data;
+        (void)store_apply(&east.s, STORE_COMMAND(USER_REMOVE, user_remove, &step));
+        strbuf_clear(&user);
+    }
+    assert_true(count > 1);
+    assert_int_equal(archived(&east, ROBERT) + archived(&east, STORE_BOB), 0);
+    assert_int_equal(archived(&east, STORE_ALICE), MANY);
+    run_to_end();
+    assert_true(is_home(&west, ROBERT));
+}
+
 static void a_subscription_change_that_crosses_the_move_takes_effect(void **state)
 {
     static const struct {
@@ -617,6 +645,7 @@ int main(void)
         TEST(a_user_who_left_the_peer_on_purpose_is_not_lost),
         TEST(a_restore_at_any_step_loses_nothing_in_silence),
         TEST(a_return_does_not_double_an_archive_that_is_still_being_deleted),
+        TEST(the_archive_of_a_removed_duplicate_is_deleted_in_steps),
     };
     return cmocka_run_group_tests(tests, open_stores, close_stores);
 }
