@@ -4,9 +4,11 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "admin/compliance/compliance_work.h"
 #include "admin/compliance/review_context.h"
 #include "admin/compliance/review_copy.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/decimal.h"
 #include "base/util/macros.h"
 #include "base/util/utf8.h"
@@ -184,47 +186,92 @@ static void review_closed(struct rpc_call *call, const Store__Result *result)
         rpc_call_finish(call, &review_describe(call, id, row)->base);
 }
 
-static void review_end(struct rpc_call *call, const Admin__CloseReviewRequest *request,
-                       bool removes)
+/* The row of a review that a request ends. NULL: the call has failed. */
+static Store__ReviewRow *review_read_ending(struct rpc_call *call,
+                                            const Admin__CloseReviewRequest *request)
 {
-    Store__ReviewChange change = STORE__REVIEW_CHANGE__INIT;
-    Store__ReviewRemoval removal;
+    if (request->note[0] && strlen(request->note) <= READ_REVIEW_NOTE_MAX &&
+        utf8_is_valid(span_text(request->note)))
+        return review_read(call, request->id);
+    rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL,
+                  "the note must have 1 to 1,000 bytes of UTF-8");
+    return NULL;
+}
 
-    if (!request->note[0] || strlen(request->note) > READ_REVIEW_NOTE_MAX ||
-        !utf8_is_valid(span_text(request->note))) {
-        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL,
-                      "the note must have 1 to 1,000 bytes of UTF-8");
-        return;
-    }
-    READ_OWNED Store__ReviewRow *row = review_read(call, request->id);
-    if (!row)
-        return;
-    if (removes && strcmp(row->what, READ_REVIEW_MESSAGE) != 0) {
-        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "presencectl review close",
-                      "only a message can be removed, and this is a %s", row->what);
-        return;
-    }
-    const struct review_context c = review_context_of(call, request->id, row);
-    const int rc = removes ? review_context_removal(&c, &removal) : 0;
+/* removal may be NULL. */
+static void review_propose(struct rpc_call *call, Store__ReviewRemoval *removal)
+{
+    const Admin__CloseReviewRequest *request =
+        RPC_CALL_REQUEST(call, Admin__CloseReviewRequest);
+    Store__ReviewChange change = STORE__REVIEW_CHANGE__INIT;
+
     change.close = request->id;
     change.by = call->caller.name;
     change.note = request->note;
-    change.removal = removes ? &removal : NULL;
-    if (rc < 0)
-        review_fail_unreadable(call, rc);
-    else
-        services_propose(call, STORE_COMMAND(REVIEW_CHANGE, review_change, &change),
-                         review_closed);
+    change.removal = removal;
+    services_propose(call, STORE_COMMAND(REVIEW_CHANGE, review_change, &change), review_closed);
 }
 
 static void review_close(struct rpc_call *call, const Admin__CloseReviewRequest *request)
 {
-    review_end(call, request, false);
+    READ_OWNED Store__ReviewRow *row = review_read_ending(call, request);
+
+    if (row)
+        review_propose(call, NULL);
+}
+
+/* The search for the versions of a message. It is in the call's arena. */
+struct review_versions {
+    struct compliance_work work;
+    struct rpc_call *call;
+    Store__ReviewRow *row;
+    struct review_context context;
+    struct arena arena; /* of the work's thread */
+    Store__ReviewRemoval removal;
+    int rc;
+};
+
+static void review_find_versions(struct compliance_work *work)
+{
+    struct review_versions *v = CONTAINER_OF(work, struct review_versions, work);
+    v->rc = review_context_removal(&v->context, &v->removal);
+}
+
+static void review_found_versions(struct compliance_work *work)
+{
+    struct review_versions *v = CONTAINER_OF(work, struct review_versions, work);
+    CLEANUP(arena_done) struct arena arena = v->arena; /* v ends with the call */
+
+    read_cursor_release(&v->row);
+    if (v->rc < 0)
+        review_fail_unreadable(v->call, v->rc);
+    else
+        review_propose(v->call, &v->removal);
 }
 
 static void review_remove(struct rpc_call *call, const Admin__CloseReviewRequest *request)
 {
-    review_end(call, request, true);
+    READ_OWNED Store__ReviewRow *row = review_read_ending(call, request);
+
+    if (!row)
+        return;
+    if (strcmp(row->what, READ_REVIEW_MESSAGE) != 0) {
+        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "presencectl review close",
+                      "only a message can be removed, and this is a %s", row->what);
+        return;
+    }
+    struct review_versions *v = arena_zeroed(&call->arena, sizeof(*v));
+    *v = (struct review_versions){
+        .work = {.run = review_find_versions, .done = review_found_versions},
+        .call = call,
+        .row = row,
+        .context = review_context_of(call, request->id, row)};
+    v->context.arena = &v->arena;
+    if (compliance_work_submit(services_context_of(call), &v->work) == 0)
+        row = NULL;
+    else
+        rpc_call_fail(call, RPC_STATUS_RESOURCE_EXHAUSTED, "try again, or use another node",
+                      "too many searches are waiting on this node");
 }
 
 static const struct rpc_method review_methods[] = {

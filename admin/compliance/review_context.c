@@ -6,6 +6,7 @@
 #include "admin/compliance/compliance_message.h"
 #include "base/util/cleanup.h"
 #include "base/util/macros.h"
+#include "proto/archive/index_terms.h"
 #include "proto/archive/message_content.h"
 #include "proto/archive/stored_payload.h"
 #include "proto/auth/address.h"
@@ -181,6 +182,7 @@ int review_context_add(const struct review_context *c, Admin__Review *review)
 
 int review_context_removal(const struct review_context *c, Store__ReviewRemoval *ret_removal)
 {
+    CLEANUP(index_terms_query_done) struct index_terms_query named = {0}, referring = {0};
     READ_OWNED Store__MessageRow *m = NULL;
     uint64_t *found = arena_zeroed(c->arena, CONTEXT_VERSIONS_MAX * sizeof(*found));
     uint64_t index = 0;
@@ -196,10 +198,13 @@ int review_context_removal(const struct review_context *c, Store__ReviewRemoval 
     struct context_walk original = {.of = c, .id = corrects, .found = found};
 
     rc = 0;
+    index_terms_offer_named(&named, corrects);
     if (corrects.size > 0 && index)
         rc = context_walk(&original,
-                          (struct read_archive_query){
-                              .before = index, .max = CONTEXT_SEARCH_MAX, .is_backwards = true},
+                          (struct read_archive_query){.before = index,
+                                                      .narrow = &named,
+                                                      .max = CONTEXT_SEARCH_MAX,
+                                                      .is_backwards = true},
                           context_find_id);
     size_t count = original.count;
     if (index)
@@ -207,10 +212,13 @@ int review_context_removal(const struct review_context *c, Store__ReviewRemoval 
     struct context_walk later = {.of = c,
                                  .id = corrects.size ? corrects : span_text(c->row->id),
                                  .found = found + count};
+    index_terms_offer_referred(&referring, later.id);
     if (rc == 0 && index && later.id.size > 0)
-        rc = context_walk(
-            &later, (struct read_archive_query){.after = found[0], .max = CONTEXT_SEARCH_MAX},
-            context_find_corrections);
+        rc = context_walk(&later,
+                          (struct read_archive_query){.after = found[0],
+                                                      .narrow = &referring,
+                                                      .max = CONTEXT_SEARCH_MAX},
+                          context_find_corrections);
     store__review_removal__init(ret_removal);
     ret_removal->messages = found;
     ret_removal->n_messages = count + later.count;

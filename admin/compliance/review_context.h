@@ -22,5 +22,6 @@ int review_context_archived(const struct review_context *c, struct span *ret_pay
 /* Sets `before` and `after`. */
 int review_context_add(const struct review_context *c, Admin__Review *review);
 
-/* The message and its corrections; for a correction, also its original. */
+/* The message and its corrections; for a correction, also its original. It waits for the
+ * archive's index, so not on a loop. */
 int review_context_removal(const struct review_context *c, Store__ReviewRemoval *ret_removal);

@@ -6,7 +6,9 @@
 #include "base/util/err.h"
 #include "base/util/macros.h"
 #include "presenced/store/v1/store.pb-c.h"
+#include "proto/archive/message_content.h"
 #include "proto/archive/message_terms.h"
+#include "proto/archive/stored_payload.h"
 #include "proto/auth/address.h"
 #include "proto/auth/text_fold.h"
 #include "proto/auth/upload_slot.h"
@@ -20,7 +22,7 @@ struct rows_entry {
     struct arena arena;
     struct strbuf terms, folded;
     struct index_segment_message message;
-    uint32_t referred[ROWS_PAYLOADS_MAX];
+    uint32_t referred[2 * ROWS_PAYLOADS_MAX];
 };
 
 static void rows_entry_done(struct rows_entry *e)
@@ -70,6 +72,14 @@ static void rows_add_time(struct rows_entry *e, uint64_t us)
     index_terms_add_time(&e->terms, us);
 }
 
+static void rows_add_referred(struct rows_entry *e, struct span id)
+{
+    const uint32_t referred = index_terms_hash(INDEX_TERMS_REFERS, id);
+
+    e->referred[e->message.referred_count++] = referred;
+    index_terms_add_hash(&e->terms, referred);
+}
+
 /* Returns the ID of the message that it replies to, or an empty one. */
 static struct span rows_add_payload(struct rows_entry *e, struct span payload)
 {
@@ -83,11 +93,14 @@ static struct span rows_add_payload(struct rows_entry *e, struct span payload)
     if (terms.has_file || (payload.size && memmem(payload.ptr, payload.size, UPLOAD_SLOT_PATH,
                                                   strlen(UPLOAD_SLOT_PATH))))
         index_terms_add(&e->terms, INDEX_TERMS_FILE, SPAN(""));
-    if (terms.change == MESSAGE_TERMS_NO_CHANGE)
-        return terms.replies_to;
-    const uint32_t referred = index_terms_hash(INDEX_TERMS_REFERS, terms.changes);
-    e->referred[e->message.referred_count++] = referred;
-    index_terms_add_hash(&e->terms, referred);
+    if (terms.change != MESSAGE_TERMS_NO_CHANGE)
+        rows_add_referred(e, terms.changes);
+    /* A review must find a correction that also changes another message. */
+    struct message_content content = {0};
+    if (stored_payload_names_correction(payload))
+        message_content_read(payload, &e->arena, &content);
+    if (content.corrects.size > 0 && !span_equal(content.corrects, terms.changes))
+        rows_add_referred(e, content.corrects);
     return terms.replies_to;
 }
 

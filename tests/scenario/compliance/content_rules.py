@@ -19,6 +19,7 @@ from compliance.wall_people import log_in
 from console import console_page
 from console.console_page import act, browser, inspect, row, to_close
 from faults.node_time import pass_time
+from messages import index_files
 from messages.component_wire import GATEWAY, SECRET, component
 from peering.peers import RelayedServer, peer, wait_drained
 from people import chat, condition
@@ -326,10 +327,13 @@ def a_removal_takes_all_versions_for_everybody():
     number, _ = desk.says("first version")
     desk.says(f"{desk.odd} second version", extra=correction(number))
     desk.says("after")
+    reaction = "<reactions xmlns='urn:xmpp:reactions:0' id='other'/>"
+    desk.says("third version", extra=reaction + correction(number))
+    index_files.wait_current(node)
     ben.ask(f"<block xmlns='urn:xmpp:blocking'><item jid='{ann.bare}'/></block>", "set")
     review = desk.show(desk.review_of("second version"))
     around = [[m["text"] for m in review[side]] for side in ("before", "after")]
-    expect(around == [["before", "first version"], ["after"]], review)
+    expect(around == [["before", "first version"], ["after", "third version"]], review)
     node.ctl("review", "remove", review["id"], "quotes the second version", "--yes")
     expect("version" not in archived(ann) + archived(ben))
     expect("second version" in node.ctl("compliance", "search", desk.odd).stdout)
