@@ -3,55 +3,40 @@
 
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
-#include "base/util/macros.h"
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/core/check_report.h"
 #include "cluster/services/core/services_context.h"
-#include "cluster/services/directory/address_subset.h"
-#include "cluster/services/directory/directory_index.h"
 #include "proto/rpc/check_family.h"
 #include "replication/read/read_cursor.h"
 #include "replication/read/read_room.h"
 #include "replication/replica.h"
+#include "replication/state/statedb_summary.h"
 
 enum { ROOM_CHECK_NAMES_MAX = 5 };
 
-static bool room_check_is_unarchived(const Store__RoomRow *row)
+/* The bits of a room's summary. A room without any has none. */
+enum { ROOM_CHECK_UNARCHIVED = 1 << 0, ROOM_CHECK_OPEN = 1 << 1 };
+
+static void room_check_prefix(struct strbuf *key)
 {
-    return row->config->is_persistent && row->config->is_passing;
+    keyspace_room(key, KEYSPACE_GROUP, KEYSPACE_ROOM, SPAN_NONE);
 }
 
-static bool room_check_is_open(const Store__RoomRow *row)
+static int room_check_summarize(struct span key, struct span value, struct strbuf *out)
 {
-    return row->n_teams > 0 && !row->config->is_members_only;
-}
+    READ_OWNED Store__RoomRow *row =
+        read_cursor_unpack_in(NULL, value, &store__room_row__descriptor);
+    (void)key;
 
-static size_t room_check_watch(struct address_subset_watch *watches)
-{
-    watches[0].cf = KEYSPACE_ROOMS;
-    keyspace_room(&watches[0].prefix, KEYSPACE_GROUP, KEYSPACE_ROOM, SPAN_NONE);
-    return 1;
-}
-
-static int room_check_list(const struct statedb_view *view, struct address_subset *subset)
-{
-    int rc = 0;
-
-    READ_EACH (read_room_page, it, view, SPAN_NONE, SIZE_MAX, &rc)
-        address_subset_set(subset, it.room,
-                           room_check_is_unarchived(it.row) || room_check_is_open(it.row));
-    return rc;
-}
-
-static int room_check_follow(const struct statedb_view *view, struct span room,
-                             struct address_subset *subset)
-{
-    READ_OWNED Store__RoomRow *row = NULL;
-    const int rc = read_room(view, room, &row);
-
-    address_subset_set(subset, room,
-                       rc == 1 && (room_check_is_unarchived(row) || room_check_is_open(row)));
-    return MIN(rc, 0);
+    if (!row)
+        return ERR_CORRUPT;
+    if (row->tombstone)
+        return 0;
+    const Store__RoomConfig *config = row->config;
+    const int bits = (config->is_persistent && config->is_passing ? ROOM_CHECK_UNARCHIVED : 0) |
+                     (row->n_teams > 0 && !config->is_members_only ? ROOM_CHECK_OPEN : 0);
+    strbuf_add_byte(out, (char)bits);
+    return bits != 0;
 }
 
 static void room_check_archives(struct check_report *report, size_t count)
@@ -73,24 +58,20 @@ static void room_check_archives(struct check_report *report, size_t count)
 
 static void room_check_run(struct check_report *report)
 {
-    static const struct address_subset_rule rule = {
-        .watch = room_check_watch, .list = room_check_list, .follow = room_check_follow};
+    static const struct statedb_summary_kind kind = {KEYSPACE_ROOMS, room_check_prefix,
+                                                     room_check_summarize};
     CLEANUP(strbuf_done) struct strbuf open = {0};
-    CLEANUP(arena_done) struct arena arena = {0};
-    const struct statedb_view *view = replica_view(report->services->replica);
-    struct directory_index_result found;
     size_t unarchived_count = 0, open_count = 0;
+    int rc = 0;
 
     if (report->services->node->kind == NODE_CONFIG_TELEPHONY)
         return;
     strbuf_add_text(&open, "everybody can enter these rooms of teams, and read their history:");
-    int rc = directory_index_subset(view, &rule, SPAN_NONE, &arena, &found);
-    for (size_t i = 0; rc >= 0 && i < found.count; i++) {
-        READ_OWNED Store__RoomRow *row = NULL;
-        rc = read_room(view, found.addresses[i], &row);
-        unarchived_count += rc == 1 && room_check_is_unarchived(row);
-        if (rc == 1 && room_check_is_open(row) && ++open_count <= ROOM_CHECK_NAMES_MAX)
-            strbuf_printf(&open, " %.*s", SPAN_ARG(found.addresses[i]));
+    STATEDB_SUMMARY_EACH (it, replica_view(report->services->replica), &kind, SPAN(""), &rc) {
+        unarchived_count += (it.value.ptr[0] & ROOM_CHECK_UNARCHIVED) != 0;
+        if (it.value.ptr[0] & ROOM_CHECK_OPEN && ++open_count <= ROOM_CHECK_NAMES_MAX)
+            strbuf_printf(&open, " %.*s",
+                          SPAN_ARG(span_first(it.key, span_index(it.key, '\0'))));
     }
     if (rc < 0) {
         check_report_add(report, "rooms.archives", CHECK_REPORT_WARN, "presencectl check disk",

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The few addresses that have a rare property, in the node's memory.
+/* The few addresses that have a rare property, in the node's memory. It is for a property that
+ * depends on other rows than those that announce it; otherwise see statedb_summary.h.
  *
  * The first read examines all addresses. From then on the subset notes the changed keys that
  * its rule watches, and the next read examines only the names in those. A rule may keep an

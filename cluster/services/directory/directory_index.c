@@ -92,8 +92,6 @@ static void index_note_change(struct statedb_observer *observer, enum keyspace_c
     }
     for (size_t i = 0; i < atomic_cell_get(&index->subset_count); i++)
         address_subset_note(index->subsets[i], cf, key);
-    if (cf == KEYSPACE_ROOMS)
-        return;
     struct span name = cf == KEYSPACE_USERS ? keyspace_text_at(key, 0)
                                             : index_key_text(key, &index->entry_key, 0);
 
@@ -270,11 +268,11 @@ struct directory_index *directory_index_new(const struct statedb_view *view,
 {
     struct directory_index *index = mem_zeroed(1, sizeof(*index));
 
-    index->observer = (struct statedb_observer){
-        .families = 1U << KEYSPACE_USERS | 1U << KEYSPACE_MENTIONS |
-                    1U << KEYSPACE_SESSIONS_OF | 1U << KEYSPACE_ENDED | 1U << KEYSPACE_ROOMS,
-        .changed = index_note_change,
-        .exchanged = index_note_void};
+    index->observer =
+        (struct statedb_observer){.families = 1U << KEYSPACE_USERS | 1U << KEYSPACE_MENTIONS |
+                                              1U << KEYSPACE_SESSIONS_OF | 1U << KEYSPACE_ENDED,
+                                  .changed = index_note_change,
+                                  .exchanged = index_note_void};
     index->view = view;
     index->source = source;
     index->is_void = true;

@@ -105,6 +105,28 @@ def users_who_need_plain_are_counted():
 
 
 @case
+def open_rooms_of_teams_are_named():
+    def named():
+        checked = ctl_json(node, "check", "rooms")["findings"]
+        text = "".join(f["seen"] for f in checked if f["id"] == "rooms.open_team_rooms")
+        return short(text.partition(":")[2].split())
+
+    with contextlib.closing(Server()) as node:
+        node.start().add_users("ann")
+        node.ctl("team", "join", "Retail", "ann")
+        expect(named() == [])
+        for room in ("desk", "floor", "hall"):
+            node.ctl("room", "add", room, "ann", "--team", "Retail")
+            node.ctl("room", "update", room, "--members-only", "false")
+        expect(named() == ["desk", "floor", "hall"], named())
+        node.ctl("room", "update", "desk", "--members-only")
+        node.ctl("room", "remove", "hall", "--yes")
+        expect(named() == ["floor"], named())
+        restart(node)
+        expect(named() == ["floor"], named())
+
+
+@case
 def a_long_axl_list_has_each_user_once():
     def listed(criteria, **page):
         found = axl.listUser(searchCriteria=criteria, returnedTags={"userid": ""}, **page)
