@@ -186,8 +186,8 @@ static int list_summarize(struct span key, struct span value, struct strbuf *out
 
 static int list_offer_rows(const struct file_list_query *query, struct list_newest *newest)
 {
-    static const struct statedb_summary_kind kind = {KEYSPACE_MENTIONS, list_prefix,
-                                                     list_summarize};
+    static const struct statedb_summary_kind kind = {
+        .cf = KEYSPACE_MENTIONS, .prefix = list_prefix, .summarize = list_summarize};
     const uint64_t account = query->account ? hashmap_hash(span_text(query->account)) : 0;
     int rc = 0;
 

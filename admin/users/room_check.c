@@ -58,8 +58,8 @@ static void room_check_archives(struct check_report *report, size_t count)
 
 static void room_check_run(struct check_report *report)
 {
-    static const struct statedb_summary_kind kind = {KEYSPACE_ROOMS, room_check_prefix,
-                                                     room_check_summarize};
+    static const struct statedb_summary_kind kind = {
+        .cf = KEYSPACE_ROOMS, .prefix = room_check_prefix, .summarize = room_check_summarize};
     CLEANUP(strbuf_done) struct strbuf open = {0};
     size_t unarchived_count = 0, open_count = 0;
     int rc = 0;

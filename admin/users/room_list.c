@@ -87,8 +87,8 @@ static int rooms_summarize(struct span key, struct span value, struct strbuf *ou
 
 static int rooms_find_all(struct rooms_search *s)
 {
-    static const struct statedb_summary_kind kind = {KEYSPACE_ROOMS, rooms_prefix,
-                                                     rooms_summarize};
+    static const struct statedb_summary_kind kind = {
+        .cf = KEYSPACE_ROOMS, .prefix = rooms_prefix, .summarize = rooms_summarize};
     int rc = 0;
 
     STATEDB_SUMMARY_EACH (it, s->query->view, &kind, SPAN(""), &rc)

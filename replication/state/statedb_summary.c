@@ -76,6 +76,12 @@ static void summary_clear(struct summary_table *table)
 
 /* ---- Reading the state ------------------------------------------------------------------ */
 
+static bool summary_covers(const struct statedb_summary *s, struct span key)
+{
+    return span_has_prefix(key, strbuf_span(&s->prefix)) &&
+           !(s->kind->is_left_out && s->kind->is_left_out(span_from(key, s->prefix.size)));
+}
+
 /* Appends the summary of a stored row. Returns 0 or an error. */
 static int summary_take(const struct statedb_summary *s, struct span key, struct span value,
                         struct summary_table *table)
@@ -109,7 +115,8 @@ static int summary_read_all(struct statedb_summary *s, const struct statedb_view
     int rc = statedb_scan_open(view, s->kind->cf, strbuf_span(&s->prefix),
                                upper.size ? strbuf_span(&upper) : SPAN_NONE, false, &scan);
     while (rc == 0 && statedb_scan_next(scan, &key, &value))
-        rc = summary_take(s, key, value, &s->table);
+        if (summary_covers(s, key))
+            rc = summary_take(s, key, value, &s->table);
     const int scan_rc = statedb_scan_close(scan);
     return rc < 0 ? rc : scan_rc;
 }
@@ -256,7 +263,7 @@ void statedb_summary_note(struct statedb *db, const struct row_table *rows)
         const struct row_table_order *order = &rows->order[s->kind->cf];
         for (size_t i = 0; !s->is_void && i < order->count; i++) {
             const struct span key = row_table_key(order->rows[i]);
-            if (span_has_prefix(key, strbuf_span(&s->prefix)))
+            if (summary_covers(s, key))
                 (void)hashmap_set(&s->changes, key, s);
         }
         if (hashmap_count(&s->changes) > atomic_cell_get(&s->row_count) + SUMMARY_SPARE_CHANGES)

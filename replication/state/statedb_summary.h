@@ -29,6 +29,8 @@ struct statedb_summary_kind {
     /* Appends what is kept of a row, which may depend on nothing but the row. Returns 1, 0 to
      * leave the row out, or ERR_CORRUPT. NULL keeps only the keys. */
     int (*summarize)(struct span key, struct span value, struct strbuf *out);
+    /* Leaves a row out by its key, so that its changes cost nothing. May be NULL. */
+    bool (*is_left_out)(struct span key);
 };
 
 /* Keys are without the prefix. A value is aligned for a struct of integers. */

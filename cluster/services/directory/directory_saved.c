@@ -2,11 +2,14 @@
 #include "cluster/services/directory/directory_saved.h"
 
 #include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "base/util/hashmap.h"
 #include "cluster/services/directory/directory_user_rpc.h"
 #include "cluster/services/object/object_batch.h"
 #include "proto/rpc/rpc_message.h"
 #include "replication/read/read_removal.h"
 #include "replication/read/read_team.h"
+#include "replication/state/statedb_summary.h"
 
 static void *saved_copy(const ProtobufCMessage *message, struct arena *arena)
 {
@@ -98,6 +101,86 @@ int directory_saved_memberships(const struct statedb_view *view, uint64_t remova
             .account = arena_text(arena, span_text(it.part->second->identity)),
             .team = team};
         *list = item;
+    }
+    return rc;
+}
+
+/* ---- The removals that concern a group --------------------------------------------------- */
+
+static void saved_lost_prefix(struct strbuf *key)
+{
+    read_removal_key(key, KEYSPACE_REMOVAL_TEAM, READ_REMOVAL_TEAM, NULL);
+}
+
+static void saved_part_prefix(struct strbuf *key)
+{
+    read_removal_prefix(key, KEYSPACE_REMOVAL_PART);
+}
+
+static bool saved_is_other_part(struct span key)
+{
+    return key.size <= sizeof(uint64_t) ||
+           key.ptr[sizeof(uint64_t)] != READ_REMOVAL_PART(TEAM_MEMBER);
+}
+
+/* The index and the name of the membership's team. */
+static int saved_summarize_part(struct span key, struct span value, struct strbuf *out)
+{
+    READ_OWNED Store__RemovalPart *part =
+        read_cursor_unpack_in(NULL, value, &store__removal_part__descriptor);
+    (void)key;
+
+    if (!part || !part->first)
+        return part ? 0 : ERR_CORRUPT;
+    strbuf_add(out, span_of(&part->first->index, sizeof(uint64_t)));
+    statedb_summary_add_text(out, part->first->name);
+    return 1;
+}
+
+/* Returns 1 if the team of a summarized part is linked to the group, 0 or an error. */
+static int saved_is_of_group(const struct statedb_view *view, struct span summary,
+                             const struct directory_saved_group *group)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    Store__RemovalSubject subject = STORE__REMOVAL_SUBJECT__INIT;
+    const uint64_t *index = (const void *)summary.ptr;
+    const Store__TeamRow *team = NULL;
+
+    subject.index = *index;
+    subject.name = UNCONST(summary.ptr + sizeof(*index));
+    const int rc = saved_find_team(view, &subject, &arena, &team);
+    return rc < 0 ? rc : team && directory_sync_names_team(team, group->names, group->arg);
+}
+
+/* A saved name still means the team that has it, unless a team has lost that name. */
+int directory_saved_removals_of(const struct statedb_view *view,
+                                const struct directory_saved_group *group,
+                                struct hashmap *removals)
+{
+    static const struct statedb_summary_kind lost_names = {.cf = KEYSPACE_MENTIONS,
+                                                           .prefix = saved_lost_prefix};
+    static const struct statedb_summary_kind parts = {.cf = KEYSPACE_MENTIONS,
+                                                      .prefix = saved_part_prefix,
+                                                      .summarize = saved_summarize_part,
+                                                      .is_left_out = saved_is_other_part};
+    CLEANUP(hashmap_done) struct hashmap lost = {0};
+    struct span last = SPAN_NONE; /* the parts of a removed team all name that team */
+    int rc = 0, is_of_group = 0;
+
+    STATEDB_SUMMARY_EACH (it, view, &lost_names, SPAN(""), &rc)
+        (void)hashmap_set(&lost, statedb_summary_take_text(&it.key), &lost);
+    if (rc < 0)
+        return rc;
+    STATEDB_SUMMARY_EACH (it, view, &parts, SPAN(""), &rc) {
+        const struct span name = span_text(it.value.ptr + sizeof(uint64_t));
+        if (!span_equal(it.value, last))
+            is_of_group = hashmap_find(&lost, name) ? saved_is_of_group(view, it.value, group)
+                                                    : hashmap_find(group->teams, name) != NULL;
+        last = it.value;
+        if (is_of_group < 0)
+            return is_of_group;
+        if (is_of_group)
+            (void)hashmap_set(removals, span_first(it.key, sizeof(uint64_t)), removals);
     }
     return rc;
 }

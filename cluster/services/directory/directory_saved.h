@@ -5,8 +5,10 @@
  * ended meanwhile. Results live in the arena. Errors as in directory_user.h. Threads: any. */
 #pragma once
 
+#include "cluster/services/directory/directory_sync.h"
 #include "cluster/services/directory/directory_user.h"
 
+struct hashmap;
 struct password_hash;
 
 /* NULL if the removal is not of a user of this cluster with a directory entry. */
@@ -27,6 +29,19 @@ struct directory_saved_membership {
 /* Puts those that one removal has saved at the front of the list. Returns 0. */
 int directory_saved_memberships(const struct statedb_view *view, uint64_t removal,
                                 struct arena *arena, struct directory_saved_membership **list);
+
+/* The teams that are linked to a directory's group. */
+struct directory_saved_group {
+    const struct hashmap *teams;   /* the names of those that exist */
+    directory_sync_names_fn names; /* whether a link is to the group */
+    const void *arg;
+};
+
+/* Finds the removals that have saved a membership of such a team, also one that is renamed or
+ * removed. Sets their IDs, as be64, in the map. Returns 0. */
+int directory_saved_removals_of(const struct statedb_view *view,
+                                const struct directory_saved_group *group,
+                                struct hashmap *removals);
 
 /* The changes. They need LEVEL_AMENDMENTS. */
 Store__RemovalChange *directory_saved_leave(const struct directory_saved_membership *membership,

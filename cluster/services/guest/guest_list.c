@@ -58,8 +58,8 @@ static int list_summarize_guest(struct span key, struct span value, struct strbu
     return 1;
 }
 
-static const struct statedb_summary_kind list_guest_kind = {KEYSPACE_USERS, list_guest_prefix,
-                                                            list_summarize_guest};
+static const struct statedb_summary_kind list_guest_kind = {
+    .cf = KEYSPACE_USERS, .prefix = list_guest_prefix, .summarize = list_summarize_guest};
 
 int guest_list_count(const struct statedb_view *view, uint64_t *ret_count)
 {

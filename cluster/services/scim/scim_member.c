@@ -2,6 +2,7 @@
 #include "cluster/services/scim/scim_member.h"
 
 #include "base/util/cleanup.h"
+#include "base/util/hashmap.h"
 #include "cluster/services/directory/directory_saved.h"
 #include "cluster/services/scim/scim_entry.h"
 #include "cluster/services/scim/scim_note.h"
@@ -58,39 +59,24 @@ static void member_read_removal(struct scim_request *r, uint64_t id,
         (void)scim_request_fail_store(r, rc);
 }
 
+/* wanted: as from directory_saved_removals_of(), or NULL for all of the kind. */
 static void member_read_removals(struct scim_request *r, Store__RemovalSubject__Kind kind,
+                                 const struct hashmap *wanted,
                                  struct directory_saved_membership **list)
 {
+    CLEANUP(strbuf_done) struct strbuf id = {0};
     int rc = 0;
 
-    READ_EACH (read_removal_named, it, r->view, kind, NULL, &rc)
-        member_read_removal(r, it.id, list);
+    if (wanted && hashmap_count(wanted) == 0)
+        return;
+    READ_EACH (read_removal_named, it, r->view, kind, NULL, &rc) {
+        strbuf_clear(&id);
+        strbuf_add_u64be(&id, it.id);
+        if (!wanted || hashmap_find(wanted, strbuf_span(&id)))
+            member_read_removal(r, it.id, list);
+    }
     if (rc < 0)
         (void)scim_request_fail_store(r, rc);
-}
-
-/* The saved memberships of all groups, or at least those of the named users. */
-static struct directory_saved_membership *member_read_saved(struct scim_request *r,
-                                                            json_t *names)
-{
-    CLEANUP(arena_done) struct arena arena = {0};
-    struct directory_saved_membership *list = NULL;
-
-    if (r->has_saved)
-        return r->saved;
-    member_read_removals(r, READ_REMOVAL_TEAM, &list);
-    for (void *at = json_object_iter(names); at; at = json_object_iter_next(names, at)) {
-        Store__RemovalRow *removal = NULL;
-        if (scim_entry_find(r, json_object_iter_key(at), &arena, &removal) && removal)
-            member_read_removal(r, removal->id, &list);
-        arena_reset(&arena);
-    }
-    if (!names) {
-        member_read_removals(r, READ_REMOVAL_USER, &list);
-        r->saved = list;
-        r->has_saved = true;
-    }
-    return list;
 }
 
 static bool member_is_link_to(const Store__TeamLink *link, const void *arg)
@@ -99,13 +85,57 @@ static bool member_is_link_to(const Store__TeamLink *link, const void *arg)
     return strcmp(link->ldap_id, group->name) == 0;
 }
 
+static void member_find_removals(struct scim_request *r, const Admin__ScimGroup *group,
+                                 struct hashmap *removals)
+{
+    CLEANUP(hashmap_done) struct hashmap teams = {0};
+    int rc = scim_team_linked(r, group, &teams);
+
+    if (rc == 0)
+        rc = directory_saved_removals_of(
+            r->view, &(struct directory_saved_group){&teams, member_is_link_to, group},
+            removals);
+    if (rc < 0)
+        (void)scim_request_fail_store(r, rc);
+}
+
+/* At least the group's saved memberships, or those of the named users in it. A request that
+ * comes to a second group reads those of all groups, once. */
+static struct directory_saved_membership *
+member_read_saved(struct scim_request *r, const Admin__ScimGroup *group, json_t *names)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    CLEANUP(hashmap_done) struct hashmap removals = {0};
+    struct hashmap *wanted = r->has_saved ? NULL : &removals;
+    struct directory_saved_membership *list = NULL;
+
+    if (r->has_saved && (!r->saved_group || strcmp(r->saved_group, group->name) == 0))
+        return r->saved;
+    if (wanted)
+        member_find_removals(r, group, wanted);
+    member_read_removals(r, READ_REMOVAL_TEAM, wanted, &list);
+    for (void *at = json_object_iter(names); at; at = json_object_iter_next(names, at)) {
+        Store__RemovalRow *removal = NULL;
+        if (scim_entry_find(r, json_object_iter_key(at), &arena, &removal) && removal)
+            member_read_removal(r, removal->id, &list);
+        arena_reset(&arena);
+    }
+    if (!names) {
+        member_read_removals(r, READ_REMOVAL_USER, wanted, &list);
+        r->saved = list;
+        r->saved_group = wanted ? arena_text(&r->arena, span_text(group->name)) : NULL;
+        r->has_saved = true;
+    }
+    return list;
+}
+
 struct scim_member_saved *scim_member_list_saved(struct scim_request *r,
                                                  const Admin__ScimGroup *group, json_t *names)
 {
     CLEANUP(arena_done) struct arena arena = {0};
     struct scim_member_saved *list = NULL;
 
-    for (const struct directory_saved_membership *at = member_read_saved(r, names); at;
+    for (const struct directory_saved_membership *at = member_read_saved(r, group, names); at;
          at = at->next) {
         Store__RemovalRow *removal = NULL;
         Admin__EndUser *user = NULL;

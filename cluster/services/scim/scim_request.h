@@ -84,7 +84,8 @@ struct scim_request {
     size_t users_kept, remarks_kept; /* bytes of those that are about committed changes */
     void *change;                    /* the type's */
     size_t member_count;             /* read so far */
-    struct directory_saved_membership *saved; /* all there are, if has_saved */
+    struct directory_saved_membership *saved; /* if has_saved */
+    const char *saved_group; /* the ID of the group that they cover; NULL: all groups */
     bool has_saved;
 };
 

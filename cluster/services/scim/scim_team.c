@@ -2,6 +2,7 @@
 #include "cluster/services/scim/scim_team.h"
 
 #include "base/util/err.h"
+#include "base/util/hashmap.h"
 #include "cluster/services/core/services_propose.h"
 #include "cluster/services/directory/directory_sync.h"
 #include "proto/rpc/rpc_message.h"
@@ -64,25 +65,43 @@ static int team_summarize(struct span key, struct span value, struct strbuf *out
     return row->n_links > 0;
 }
 
-static const struct statedb_summary_kind team_links = {KEYSPACE_CLUSTER, team_prefix,
-                                                       team_summarize};
+static const struct statedb_summary_kind team_links = {
+    .cf = KEYSPACE_CLUSTER, .prefix = team_prefix, .summarize = team_summarize};
+
+static bool team_has_link(struct span summary, const char *id)
+{
+    for (struct span links = span_from(summary, sizeof(uint32_t)); links.size > 0;) {
+        (void)statedb_summary_take_text(&links);
+        if (span_is(statedb_summary_take_text(&links), id))
+            return true;
+    }
+    return false;
+}
+
+int scim_team_linked(const struct scim_request *r, const Admin__ScimGroup *group,
+                     struct hashmap *teams)
+{
+    int rc = 0;
+
+    STATEDB_SUMMARY_EACH (it, r->view, &team_links, SPAN(""), &rc)
+        if (team_has_link(it.value, group->name))
+            (void)hashmap_set(teams, span_text(it.key.ptr), teams);
+    return rc;
+}
 
 /* For a group whose team has been renamed, merged or removed. */
 static int team_find_by_link(struct scim_request *r, const char *id, struct scim_team *ret_team)
 {
     int rc = 0;
 
-    STATEDB_SUMMARY_EACH (it, r->view, &team_links, SPAN(""), &rc)
-        for (struct span links = span_from(it.value, sizeof(uint32_t)); links.size > 0;) {
-            READ_OWNED Store__TeamRow *row = NULL;
-            (void)statedb_summary_take_text(&links);
-            if (!span_is(statedb_summary_take_text(&links), id))
-                continue;
-            const int found = read_team(r->view, it.key.ptr, &row);
-            if (found < 0 ||
-                (found == 1 && team_describe(r, id, span_text(it.key.ptr), row, ret_team)))
-                return found;
-        }
+    STATEDB_SUMMARY_EACH (it, r->view, &team_links, SPAN(""), &rc) {
+        READ_OWNED Store__TeamRow *row = NULL;
+        const int found =
+            team_has_link(it.value, id) ? read_team(r->view, it.key.ptr, &row) : 0;
+        if (found < 0 ||
+            (found == 1 && team_describe(r, id, span_text(it.key.ptr), row, ret_team)))
+            return found;
+    }
     return rc;
 }
 

@@ -6,6 +6,8 @@
 
 #include "cluster/services/scim/scim_request.h"
 
+struct hashmap;
+
 /* The texts live in the request's arena. */
 struct scim_team {
     char *name;       /* NULL: the group has no team */
@@ -31,6 +33,10 @@ struct scim_team_plan {
 };
 
 struct scim_team scim_team_find(struct scim_request *r, const Admin__ScimGroup *group);
+
+/* Sets the names of all teams with a link to the group in the map. Returns 0 or an error. */
+int scim_team_linked(const struct scim_request *r, const Admin__ScimGroup *group,
+                     struct hashmap *teams);
 
 bool scim_team_has(struct scim_request *r, const struct scim_team *team, const char *address);
 

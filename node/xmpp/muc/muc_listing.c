@@ -50,8 +50,8 @@ static int listing_summarize(struct span key, struct span value, struct strbuf *
     return 1;
 }
 
-static const struct statedb_summary_kind listing_kind = {KEYSPACE_ROOMS, listing_prefix,
-                                                         listing_summarize};
+static const struct statedb_summary_kind listing_kind = {
+    .cf = KEYSPACE_ROOMS, .prefix = listing_prefix, .summarize = listing_summarize};
 
 static struct muc_listing_room listing_room(struct span address, struct span value)
 {

@@ -376,6 +376,23 @@ def an_undo_applies_what_the_provider_has_said_meanwhile():
 
 
 @case
+def a_removed_member_stays_in_a_renamed_group_and_in_no_other():
+    scim = source("renames")
+    ids = [scim.add_user(name) for name in ("nora", "otto", "pia")]
+    groups = [scim.add_group(f"Wing {n}", one) for n, one in enumerate(ids)]
+    expect(scim.members_of(groups[0]) == {ids[0]})
+    for name in ("nora", "otto", "pia"):
+        node().ctl("user", "remove", name, "--yes")
+    scim.patch(f"Groups/{groups[0]}", ("replace", "displayName", "Annex"))
+    heir = scim.add_group("Wing 0")
+    node().ctl("team", "remove", "Wing 1", "--yes")
+    expected = {group: {one} for group, one in zip(groups, ids, strict=True)} | {heir: set()}
+    expect({group: scim.members_of(group) for group in expected} == expected)
+    listed = scim.call("GET", "Groups")["Resources"]
+    expect({g["id"]: {m["value"] for m in g.get("members", [])} for g in listed} == expected)
+
+
+@case
 def a_bulk_undo_and_another_name_apply_it_too():
     scim = source("bulk", "--max-disable-percent", 100)
     crowd = [f"crowd{n}" for n in range(70)]

@@ -25,7 +25,15 @@ static int summarize(struct span key, struct span value, struct strbuf *out)
     return span_is(value, "!") ? ERR_CORRUPT : !span_is(value, "-");
 }
 
-static const struct statedb_summary_kind kind = {KEYSPACE_PROBES, write_prefix, summarize};
+static bool is_left_out(struct span key)
+{
+    return span_is(key, "z");
+}
+
+static const struct statedb_summary_kind kind = {.cf = KEYSPACE_PROBES,
+                                                 .prefix = write_prefix,
+                                                 .summarize = summarize,
+                                                 .is_left_out = is_left_out};
 
 static int setup(void **state)
 {
@@ -72,11 +80,13 @@ static void only_changed_rows_are_read_again(void **state)
     put("pb", "12");
     put("pd", "2");
     put("pf", "-");
+    put("pz", "3");
     put("q", "3");
     assert_string_equal(listed(""), "b=1 d=2 ");
     assert_string_equal(listed("c"), "d=2 ");
     assert_int_equal(read_count, 3);
     put("o", "4");
+    put("pz", "4");
     put("pa", "5");
     put("pb", NULL);
     put("pf", "6");
