@@ -307,12 +307,31 @@ static bool walls_is_present(const struct statedb_view *view, const Store__WallT
     return !team[0] || walls_has_team(view, team);
 }
 
-static void walls_check_both_sides(struct check_report *report, const struct statedb_view *view)
+static void walls_add_folded(struct hashmap *teams, const char *team)
 {
-    CLEANUP(hashmap_done) struct hashmap found = {0};
-    CLEANUP(strbuf_done) struct strbuf names = {0};
+    CLEANUP(strbuf_done) struct strbuf folded = {0};
 
+    text_fold_case(span_text(team), &folded);
+    (void)hashmap_set(teams, strbuf_span(&folded), teams);
+}
+
+static void walls_check_both_sides(struct check_report *report, const struct statedb_view *view,
+                                   const Store__WallTableRow *table)
+{
+    CLEANUP(hashmap_done) struct hashmap named = {0}, found = {0};
+    CLEANUP(strbuf_done) struct strbuf names = {0}, folded = {0};
+
+    for (size_t i = 0; i < table->n_slots; i++) {
+        walls_add_folded(&named, table->slots[i]->wall->team);
+        walls_add_folded(&named, table->slots[i]->wall->other_team);
+    }
+    for (size_t i = 0; i < table->n_aliases; i++)
+        walls_add_folded(&named, table->aliases[i]->merged_into);
     READ_EACH (read_team_list, team, view, SPAN_NONE, NULL) {
+        strbuf_clear(&folded);
+        text_fold_case(team.name, &folded);
+        if (!hashmap_find(&named, strbuf_span(&folded)))
+            continue;
         const char *name = arena_text(&report->arena, team.name);
         const struct read_wall_sides walled = read_wall_team_sides(view, name);
         if (!read_wall_has_side(&walled))
@@ -391,7 +410,7 @@ static void walls_check(struct check_report *report)
     }
     walls_check_spellings(report, view);
     if (table->n_slots > 0)
-        walls_check_both_sides(report, view);
+        walls_check_both_sides(report, view, table);
     if (table->n_slots > 0 && report->count == count)
         check_report_add(report, "walls.enforced", CHECK_REPORT_PASS, NULL,
                          "walls in effect: %zu", table->n_slots);
