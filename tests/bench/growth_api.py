@@ -3,12 +3,14 @@
 
 import base64
 import functools
+import time
 from typing import Any
 
 import guests
 from growth_company import (
     COLLEAGUE,
     FLAGGED_WORD,
+    LIMIT_S,
     ME,
     MESSAGES_EACH,
     MY_ROOM,
@@ -18,8 +20,9 @@ from growth_company import (
     table,
     until_us,
 )
-from history_search import ROOMS
+from history_search import ROOMS, cpu_ms
 from messages import uploads
+from peering.peers import wait_drained
 from people import bare
 from server import PASSWORD, free_address
 from sip import pws
@@ -28,6 +31,7 @@ from wire import signed_in
 PAGE = {"pageSize": 10}
 NOBODY = free_address()
 SECRET = "quartz-lantern-meadow"
+QUIET_S, QUIET_MS = 0.3, 15  # a sweep of presence may begin 250 ms after its cause
 # The fields with which an object of a kind is created and updated.
 OBJECTS: dict[str, dict[str, Any]] = {
     "AppUser": {"password": SECRET},
@@ -87,7 +91,7 @@ READS: dict[str, dict[str, Any]] = {
         Cluster_GetStatus Health_Check Peer_GetMesh Pws_GetStatus Retention_GetHidden
         ScheduledBackup_GetStatus Time_Get User_Count""".split()
     },
-    "AuditRecord_List, by text": {"text": "wall", **PAGE},
+    "AuditRecord_List, by a common text": {"text": "service", **PAGE},
     "Crossing_List": {"withEnded": True, **PAGE},
     "Crossing_List, in effect": PAGE,
     "DevicePassword_List": {"user": ME},
@@ -289,6 +293,43 @@ def use_rooms_and_guests(c: Company) -> None:
     call("Guest_End", guest=guest)
 
 
+def wait_for_background(c: Company) -> None:
+    """So that an operation pays for the work that it has begun, and the next one does not."""
+    wait_drained(c.node, LIMIT_S)
+    while True:
+        before = cpu_ms(c.node)
+        time.sleep(QUIET_S)
+        if cpu_ms(c.node) - before < QUIET_MS:
+            return
+
+
+def use_walls(c: Company) -> None:
+    """Any wall may decide the side of any room, so each change of the walls checks them all."""
+    user, rooms = f"u{60 + c.round}", len(c.count("room"))
+    wall = {"name": "new", "team": "team3", "otherTeam": "team4"}
+    with c.timed("Wall_Preview", "room", rooms):
+        c.call("Wall_Preview", **wall)
+    with c.timed("Wall_Add", "room", rooms):
+        c.call("Wall_Add", **wall)
+        wait_for_background(c)
+    c.call("Team_Change", team="team3", leaving=[user])
+    wait_for_background(c)
+    timed_call(c, "Wall_Release", user=user)
+    with c.timed("Wall_Remove", "room", rooms):
+        c.call("Wall_Remove", name="new")
+        wait_for_background(c)
+
+
+def use_the_audit_log(c: Company) -> None:
+    """It has no index of words."""
+    count, token = 0, ""
+    while token or not count:
+        page = c.call("AuditRecord_List", pageSize=1000, pageToken=token)
+        count, token = count + len(page["records"]), page.get("nextPageToken", "")
+    with c.timed("AuditRecord_List, by a rare text", "record", count):
+        read_pages(c, "AuditRecord_List", text="no record has this")
+
+
 def use_compliance(c: Company) -> None:
     call, user = functools.partial(timed_call, c), f"u{60 + c.round}"
     call("Archive_Keep", users=[user], policy="30")
@@ -299,13 +340,8 @@ def use_compliance(c: Company) -> None:
     call("Archive_Purge", user=user)
     call("Hold_Place", caseName="new", reason="a case", users=[user])
     call("Hold_Release", caseName="new", users=[user], confirm=True)
-    wall = {"name": "new", "team": "team3", "otherTeam": "team4"}
-    for name in ("Wall_Preview", "Wall_Add"):
-        with c.timed(name, "room", len(c.count("room"))):
-            c.call(name, **wall)
-    c.call("Team_Change", team="team3", leaving=[user])
-    call("Wall_Release", user=user)
-    call("Wall_Remove", name="new")
+    use_walls(c)
+    use_the_audit_log(c)
     crossing = call("Crossing_Admit", user="u19", room=WALLED_ROOM, reason="x", untilUs=until_us(1))
     call("Crossing_Revoke", id=crossing.get("id"))
     news = c.fresh("news")
@@ -317,6 +353,9 @@ def use_compliance(c: Company) -> None:
     call("Review_Get", id=first["id"])
     call("Review_Close", id=first["id"], note="Harmless")
     call("Review_Remove", id=second["id"], note="A tip")
+    # Like any retraction, it searches the conversation from its end, in steps of the log.
+    with c.timed("Review_Remove, its retraction", "later message", len(c.count("review"))):
+        wait_for_background(c)
     call("Compliance_StartSearch", criteria={"words": RARE_WORD})
     export = call("Compliance_OpenExport", criteria={"words": RARE_WORD})
     with c.timed("Compliance_ReadExport"):

@@ -190,6 +190,7 @@ class Company:
         """The rare word is in the same few messages at every size."""
         sentences.write(self.node.folder / "texts")
         texts = (self.node.folder / "texts").read_text().splitlines()
+        texts = [text for text in texts if RARE_WORD not in text.lower()]
         with contextlib.closing(Office(self.node, texts, self.size)) as office:
             office.write(MESSAGES_EACH * self.size, ROOM_SHARE)
         wire = signed_in(self.node, COLLEAGUE)
