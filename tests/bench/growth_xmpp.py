@@ -133,7 +133,7 @@ def use_rooms(c: Company, ask: Asker) -> None:
         f"<search xmlns='urn:xmpp:channel-search:0:search'>{PAGE}{form}</search>",
         occupant.SERVICE,
     )
-    form = occupant.form({"FORM_TYPE": "jabber:iq:search", "name": "Project 12x"})
+    form = occupant.form({"FORM_TYPE": "jabber:iq:search", "room-name": "Project 12x"})
     ask("set", f"<query xmlns='jabber:iq:search'>{form}</query>", occupant.SERVICE)
     with c.timed("join a room"):
         occupant.entered(wire, room, "Pat")
