@@ -60,6 +60,7 @@ struct apply_regrouped {
     struct span user;
     bool has_new_sides; /* of a wall */
     bool is_announced;  /* peers need its directory entry again */
+    bool is_guest;      /* only its rooms depend on its sides */
 };
 
 /* A contact whose name has changed in the current command (apply_names.h). */

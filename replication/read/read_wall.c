@@ -279,7 +279,8 @@ static struct span wall_parent(struct span domain)
 }
 
 /* Returns whether the result holds until a row of the walls is written. An outside domain may
- * become the cluster's without that. The caller checks for failed reads. */
+ * become the cluster's without that, and a guest may come or get another sponsor. The caller
+ * checks for failed reads. */
 static bool wall_look_up(const struct statedb_view *view, struct span bare,
                          struct read_wall_sides *ret_sides)
 {
@@ -287,6 +288,7 @@ static bool wall_look_up(const struct statedb_view *view, struct span bare,
     CLEANUP(strbuf_done) struct strbuf labels = {0};
     READ_OWNED Store__UserRow *guest = NULL;
 
+    const bool is_lasting = !span_has_prefix(bare, SPAN(READ_GUEST_PREFIX));
     if (read_guest(view, bare, &guest) == 1)
         bare = span_text(guest->guest->sponsor);
     (void)wall_user_labels(view, bare, false, &labels);
@@ -296,10 +298,10 @@ static bool wall_look_up(const struct statedb_view *view, struct span bare,
     if (guest)
         (void)wall_add_row(view, KEYSPACE_WALL_DOMAIN, SPAN(READ_WALL_ALL_DOMAINS), ret_sides);
     if (guest || labels.size > 0)
-        return true;
+        return is_lasting;
     const Store__WallHeadRow *head = read_wall_head(view, &arena);
     if (!head || !head->has_domains || !read_wall_is_outside(view, bare))
-        return true;
+        return is_lasting;
     for (struct span at = routing_domain(bare); !span_is_none(at); at = wall_parent(at))
         (void)wall_add_row(view, KEYSPACE_WALL_DOMAIN, at, ret_sides);
     return false;

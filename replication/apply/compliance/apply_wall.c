@@ -373,8 +373,10 @@ static void wall_note(struct apply *a, struct span user, bool has_new_sides, boo
 {
     struct apply_regrouped *note = arena_zeroed(a->arena, sizeof(*note));
 
-    *note = (struct apply_regrouped){a->regrouped, span_text(apply_text(a, user)),
-                                     has_new_sides, is_announced};
+    *note = (struct apply_regrouped){.next = a->regrouped,
+                                     .user = span_text(apply_text(a, user)),
+                                     .has_new_sides = has_new_sides,
+                                     .is_announced = is_announced};
     a->regrouped = note;
 }
 
@@ -396,6 +398,7 @@ void apply_wall_note_user(struct apply *a, struct span user)
 void apply_wall_note_guest(struct apply *a, struct span guest)
 {
     wall_note(a, guest, true, false);
+    a->regrouped->is_guest = true;
 }
 
 static struct read_wall_sides wall_entry_sides(struct apply *a,

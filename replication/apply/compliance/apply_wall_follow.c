@@ -7,6 +7,7 @@
 #include "replication/apply/peer/apply_homes.h"
 #include "replication/apply/peer/apply_outbox.h"
 #include "replication/read/read_peer.h"
+#include "replication/read/read_wall.h"
 
 /* Of one step. Each takes some tens of milliseconds. */
 enum {
@@ -130,7 +131,7 @@ static void wall_follow_aliases(struct apply *a)
 
 void apply_wall_follow(struct apply *a)
 {
-    bool has_new_sides = false;
+    bool has_new_sides = false, has_guest = false;
 
     if (!a->regrouped && !a->has_new_walls)
         return;
@@ -138,9 +139,13 @@ void apply_wall_follow(struct apply *a)
     apply_homes_teams_changed(a, a->regrouped);
     if (a->has_new_wall_aliases)
         wall_follow_aliases(a);
-    for (const struct apply_regrouped *note = a->regrouped; note; note = note->next)
-        has_new_sides |= note->has_new_sides;
-    if (has_new_sides && apply_wall_touch(a))
+    for (const struct apply_regrouped *note = a->regrouped; note; note = note->next) {
+        has_new_sides |= note->has_new_sides && !note->is_guest;
+        has_guest |= note->is_guest;
+    }
+    /* A touch makes every node check all its users' presence. A guest exchanges none outside
+     * its rooms, and its sides are never cached. */
+    if (has_new_sides ? apply_wall_touch(a) != NULL : has_guest && read_wall_exists(a->view))
         for (const struct apply_regrouped *note = a->regrouped; note; note = note->next)
             if (note->has_new_sides)
                 wall_follow_with_guests(a, note->user);

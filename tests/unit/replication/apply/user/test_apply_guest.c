@@ -4,6 +4,7 @@
 #include "tests/support/unit.h"
 
 #include "replication/read/read_archive.h"
+#include "replication/read/read_wall.h"
 #include "tests/support/guestcase.h"
 
 static void a_link_works_once(void **state)
@@ -366,6 +367,30 @@ static void walls_follow_the_sponsor(void **state)
     assert_string_equal(invite(3, WORK, STORE_BOB, 5), "walled");
 }
 
+static bool kim_has_side(void)
+{
+    const struct read_wall_sides sides = read_wall_sides(store_view(s), SPAN(KIM));
+
+    return read_wall_has_side(&sides);
+}
+
+static void a_guests_sides_change_without_a_new_version_of_the_walls(void **state)
+{
+    (void)state;
+    assert_done(store_team(s, "red", STORE_ALICE, false));
+    assert_done(store_team(s, "blue", STORE_BOB, false));
+    add_wall("red", "blue");
+    const uint64_t version = read_wall_version(store_view(s));
+    assert_false(kim_has_side());
+    admit_kim();
+    assert_true(kim_has_side());
+    assert_string_equal(update(STORE_CAROL, 0), "");
+    assert_false(kim_has_side());
+    assert_string_equal(update(STORE_ALICE, 0), "");
+    assert_true(kim_has_side());
+    assert_int_equal(read_wall_version(store_view(s)), version);
+}
+
 static void only_a_guest_has_the_mark_in_its_nick(void **state)
 {
     static const char *const marked[] = {"Al (guest)", "Al(Guest)", "Al (gu\u0435st) "};
@@ -432,6 +457,7 @@ int main(void)
         TEST(a_restored_room_has_its_guests_again),
         TEST(a_restored_guest_needs_a_sponsor),
         TEST(walls_follow_the_sponsor),
+        TEST(a_guests_sides_change_without_a_new_version_of_the_walls),
         TEST(only_a_guest_has_the_mark_in_its_nick),
         TEST(links_rooms_and_guests_have_limits),
     };
