@@ -297,6 +297,8 @@ static const struct summary_row summary_rows[] = {
     {"TeamService/SetRole", NULL, "set", "set", " the role[ of the team {team}][ to {role}]"},
     {"TeamService/Unlink", NULL, "unlink", "unlinked",
      " the team[ {team}] from its LDAP groups[ in {directory}]"},
+    {"TelephonyClusterService/ExportRevocations", NULL, "export", "exported",
+     " the revocations"},
     {"TelephonyClusterService/ExportTokenKeys", NULL, "export", "exported", " the token keys"},
     {"TelephonyClusterService/Sync", NULL, "sync", "synced",
      " with the telephony cluster[ {name}]"},

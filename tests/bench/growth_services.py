@@ -23,7 +23,7 @@ TABLES = {
 UNTIMED = {
     **dict.fromkeys(("AXL doLdapSync", "AXL getLdapSyncStatus"), "needs a directory; ldap_sync.py"),
     **dict.fromkeys(
-        ("AXL getTokenKeys", "AXL getUserLogins", "AXL setCentralProfile"),
+        ("AXL getTokenKeys", "AXL getRevocations", "AXL getUserLogins", "AXL setCentralProfile"),
         "between a telephony cluster and a central one; deployment.py",
     ),
 }

@@ -23,6 +23,7 @@
  *     logout LOGIN                what was made from these logins at the identity provider
  *     ended LOGIN, ended          a short-lived copy, and a row that changes with each, for
  *                                 polling
+ *     password LDAP_ID            the last change of that password that has revoked tokens
  *     recent TIME ...             a copy for key sync
  *     sip                         rewritten with each "sip ADDRESS", for polling
  *
@@ -39,6 +40,7 @@ enum {
     REVOCATION_RECENT_MS = 24 * 3600 * 1000,    /* maximum access token lifetime */
     REVOCATION_FUTURE_MS = 60000,               /* beyond any difference between good clocks */
     REVOCATION_DAY_S = 24 * 3600,
+    REVOCATION_PASSWORD_S = 32 * REVOCATION_DAY_S, /* an access token, then a SOAP session */
 };
 
 static const struct revocation_scope {
@@ -76,15 +78,17 @@ static Store__ObjectOp *revocation_stage(struct object_batch *batch, char *name,
     return op;
 }
 
-/* Stages a second row, for key sync. Its name sorts newest first. */
+/* Stages a second row, for key sync. Its name sorts newest first. Its time is now, unless it
+ * has one. */
 static void revocation_stage_recent(struct object_batch *batch, Admin__TokenRevocation *row)
 {
-    row->revoked_ms = monoclock_wall_us() / 1000;
+    const uint64_t now_ms = monoclock_wall_us() / 1000;
+    row->revoked_ms = row->revoked_ms ? row->revoked_ms : now_ms;
     row->name = arena_printf(&batch->arena, REVOCATION_RECENT "%016" PRIx64 " %s%s%s %s",
                              ~row->revoked_ms, row->token_id, row->login_id, row->address,
                              row->client_id);
     object_batch_put(batch, &kinds_oauth_revocation, row, OBJECT_BATCH_PUT)->row->expires_us =
-        (row->revoked_ms + REVOCATION_RECENT_MS) * 1000;
+        (now_ms + REVOCATION_RECENT_MS) * 1000;
 }
 
 static Store__ObjectOp *revocation_stage_now(struct object_batch *batch, const char *scope,
@@ -138,18 +142,68 @@ void grant_revocation_stage_tokens(struct object_batch *batch, const Admin__EndU
     grant_revocation_stage_export(batch, user, client_id);
 }
 
-void grant_revocation_stage_export(struct object_batch *batch, const Admin__EndUser *user,
-                                   const char *client_id)
+static void revocation_stage_export(struct object_batch *batch, const Admin__EndUser *user,
+                                    const char *client_id, uint64_t revoked_ms)
 {
-    static const Admin__EndUser anybody = ADMIN__END_USER__INIT;
     Admin__TokenRevocation recent = ADMIN__TOKEN_REVOCATION__INIT;
-    user = user ? user : &anybody;
+    recent.revoked_ms = revoked_ms;
     recent.address = user->address;
     recent.user_id = user->name;
     recent.directory_uri = user->directory_uri;
     recent.ldap_id = user->ldap_id;
     recent.client_id = arena_text(&batch->arena, span_text(client_id));
     revocation_stage_recent(batch, &recent);
+}
+
+void grant_revocation_stage_export(struct object_batch *batch, const Admin__EndUser *user,
+                                   const char *client_id)
+{
+    static const Admin__EndUser anybody = ADMIN__END_USER__INIT;
+    revocation_stage_export(batch, user ? user : &anybody, client_id, 0);
+}
+
+/* Unless the row has a later time, or gets one before the batch is applied. */
+static void revocation_stage_earlier(const struct statedb_view *view,
+                                     struct object_batch *batch, const char *scope,
+                                     const char *subject, uint64_t revoked_ms)
+{
+    const Admin__TokenRevocation *row = NULL;
+    char *name = revocation_name(scope, span_text(subject), "", &batch->arena);
+    const int rc =
+        OBJECT_READ(view, kinds_oauth_revocation, span_text(name), &batch->arena, &row);
+    if (rc == 1 && row->revoked_ms >= revoked_ms)
+        return;
+    Store__ObjectOp *op = revocation_stage(batch, name, revoked_ms, 0);
+    op->mode = rc == 1 ? OBJECT_BATCH_REPLACE : OBJECT_BATCH_CREATE;
+    op->expected_version = rc == 1 ? row->version : 0;
+}
+
+void grant_revocation_stage_password(const struct statedb_view *view,
+                                     struct object_batch *batch, const Admin__EndUser *user,
+                                     uint64_t changed_ms)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    const Admin__TokenRevocation *known = NULL;
+    const uint64_t now_ms = monoclock_wall_us() / 1000;
+    const uint64_t at_ms = changed_ms == UINT64_MAX ? now_ms : changed_ms;
+    const uint64_t expires_s = (at_ms / 1000) + REVOCATION_PASSWORD_S;
+    const size_t first = batch->count;
+
+    /* A time in the future would refuse new logins, so it waits for a later call. */
+    if (at_ms > now_ms || expires_s <= now_ms / 1000)
+        return;
+    const char *name = revocation_name("password", span_text(user->ldap_id), "", &arena);
+    const int rc = OBJECT_READ(view, kinds_oauth_revocation, span_text(name), &arena, &known);
+    if (rc < 0 || (rc == 1 && known->revoked_ms == changed_ms))
+        return;
+    (void)revocation_stage(batch, arena_text(&batch->arena, span_text(name)), changed_ms,
+                           expires_s);
+    revocation_stage_earlier(view, batch, revocation_scopes[GRANT_TOKEN].name, user->address,
+                             at_ms - 1);
+    revocation_stage_earlier(view, batch, REVOCATION_ENTRY, user->ldap_id, at_ms - 1);
+    revocation_stage_export(batch, user, "", at_ms - 1);
+    for (size_t i = first; i < batch->count; i++)
+        batch->ops[i]->is_required = false;
 }
 
 void grant_revocation_stage_client(struct object_batch *batch, const char *client_id)
@@ -189,10 +243,10 @@ void grant_revocation_stage_refresh(struct object_batch *batch, const char *id,
     op->expected_version = generation;
 }
 
-int grant_revocation_list_recent(const struct statedb_view *view, object_store_fn each,
-                                 void *arg)
+int grant_revocation_list_recent(const struct statedb_view *view, struct span after,
+                                 object_store_fn each, void *arg)
 {
-    return object_store_list(view, &kinds_oauth_revocation, SPAN(REVOCATION_RECENT), SPAN(""),
+    return object_store_list(view, &kinds_oauth_revocation, SPAN(REVOCATION_RECENT), after,
                              each, arg);
 }
 

@@ -38,6 +38,14 @@ void grant_revocation_stage_leaver(struct object_batch *batch, const Admin__EndU
 void grant_revocation_stage_entry(struct object_batch *batch, const char *ldap_id,
                                   const char *client_id);
 
+/* Revokes the tokens and session keys of a synced user's logins before a change of the LDAP
+ * password, also for the clusters that sync keys from this one. Stages nothing if that was
+ * done, or if the change is older than any of them. changed_ms UINT64_MAX: the password was
+ * reset at an unknown time, which counts as now. No operation is required. */
+void grant_revocation_stage_password(const struct statedb_view *view,
+                                     struct object_batch *batch, const Admin__EndUser *user,
+                                     uint64_t changed_ms);
+
 /* Revokes a user's grants of one kind so far, in this cluster; not for GRANT_PUSH. client: as
  * in struct grant; "": all. */
 void grant_revocation_stage_user(struct object_batch *batch, enum grant_kind kind,
@@ -89,10 +97,10 @@ void grant_revocation_stage_leaver_copy(const struct statedb_view *view,
                                         struct object_batch *batch, const char *address,
                                         uint64_t revoked_ms);
 
-/* The TokenRevocations of users, clients and grants from the last day, newest first. Returns 0
- * or a store error. */
-int grant_revocation_list_recent(const struct statedb_view *view, object_store_fn each,
-                                 void *arg);
+/* The TokenRevocations of users, clients and grants from the last day, newest first. after: a
+ * row's name, or empty. Returns 0 or a store error. */
+int grant_revocation_list_recent(const struct statedb_view *view, struct span after,
+                                 object_store_fn each, void *arg);
 
 /* Calls each with the users whose GRANT_SIP was revoked after the log index *seen_index, and
  * advances that index. It costs one lookup if there are none. */

@@ -2,10 +2,19 @@
 #include "cluster/services/ils/ils_directory.h"
 
 #include "base/util/cleanup.h"
+#include "base/util/decimal.h"
+#include "base/util/err.h"
 #include "base/util/hashmap.h"
 #include "cluster/services/directory/directory_user.h"
+#include "cluster/services/oauth/oauth_sharing.h"
+#include "cluster/services/object/object_store.h"
 #include "proto/rpc/object/object_rules.h"
 #include "replication/read/read_object.h"
+
+/* Begins a revocation's entry. It has no user ID, so it is never a duplicate. */
+#define ILS_DIRECTORY_REVOCATION "\nr"
+
+enum { ILS_DIRECTORY_PART_READ_MAX = 4 << 20 }; /* bytes of pages, for one part of them */
 
 static bool ils_directory_is_plain(struct span text)
 {
@@ -38,6 +47,15 @@ static size_t ils_directory_page_of(const struct strbuf *key)
 
 /* ---- Building --------------------------------------------------------------------------- */
 
+static void ils_directory_add(struct ils_directory *directory, struct strbuf *page,
+                              struct span line)
+{
+    if (page->size + line.size > ILS_STORE_PAGE_SIZE_MAX)
+        directory->omitted_count++;
+    else
+        strbuf_add(page, line);
+}
+
 static void ils_directory_add_user(struct ils_directory *directory, const Admin__EndUser *user)
 {
     CLEANUP(arena_done) struct arena arena = {0};
@@ -60,11 +78,18 @@ static void ils_directory_add_user(struct ils_directory *directory, const Admin_
             continue;
         struct strbuf *page = &directory->pages[ils_directory_page_of(&key)];
         strbuf_add(&key, id);
-        if (page->size + key.size > ILS_STORE_PAGE_SIZE_MAX)
-            directory->omitted_count++;
-        else
-            strbuf_add(page, strbuf_span(&key));
+        ils_directory_add(directory, page, strbuf_span(&key));
     }
+}
+
+static void ils_directory_add_revocation(struct span entry, void *arg)
+{
+    struct ils_directory *directory = arg;
+    CLEANUP(strbuf_done) struct strbuf line = {0};
+
+    strbuf_printf(&line, ILS_DIRECTORY_REVOCATION "%.*s", SPAN_ARG(entry));
+    ils_directory_add(directory, &directory->pages[ils_directory_page_of(&line)],
+                      strbuf_span(&line));
 }
 
 int ils_directory_build(const struct statedb_view *view, struct ils_directory *directory)
@@ -73,6 +98,8 @@ int ils_directory_build(const struct statedb_view *view, struct ils_directory *d
     int rc = 0;
     DIRECTORY_USER_EACH (user, view, SPAN(""), &rc)
         ils_directory_add_user(directory, user);
+    if (rc == 0)
+        rc = oauth_sharing_each_omitted(view, ils_directory_add_revocation, directory);
     for (size_t i = 0; i < ILS_STORE_PAGES; i++)
         directory->digests[i] = ils_store_digest(strbuf_span(&directory->pages[i]));
     return rc;
@@ -140,6 +167,48 @@ bool ils_directory_find(const struct statedb_view *view, unsigned keys, struct s
     strbuf_done(&search.key);
     *ret_home = search.home;
     return search.home.node != NULL;
+}
+
+/* ---- Revocations ------------------------------------------------------------------------ */
+
+/* start: the size of `out` before its first entry. */
+static void ils_directory_copy_revocations(const char *entries, size_t start,
+                                           struct strbuf *out)
+{
+    for (const char *at = entries; (at = strstr(at, ILS_DIRECTORY_REVOCATION)) != NULL;) {
+        at += strlen(ILS_DIRECTORY_REVOCATION);
+        strbuf_add_text(out, out->size > start ? "," : "");
+        strbuf_add(out, span_of(at, strcspn(at, "\n")));
+    }
+}
+
+int ils_directory_revocations(const struct statedb_view *view,
+                              const Peering__IlsCluster *cluster, uint64_t since,
+                              struct strbuf *cursor, struct strbuf *out)
+{
+    const size_t start = out->size;
+    uint64_t number = 0;
+
+    if (cursor->size > 0 && decimal_u64(strbuf_span(cursor), &number) < 0)
+        return ERR_INVALID;
+    strbuf_clear(cursor);
+    for (size_t size = 0; number < ILS_STORE_PAGES; number++) {
+        CLEANUP(arena_done) struct arena arena = {0};
+        const Peering__IlsPage *page = NULL;
+        if (out->size - start >= OAUTH_SHARING_PART_SIZE ||
+            size >= ILS_DIRECTORY_PART_READ_MAX) {
+            strbuf_printf(cursor, "%u", (unsigned)number);
+            break;
+        }
+        const char *name = ils_store_page_name(number, cluster->name, &arena);
+        const int rc = OBJECT_READ(view, kinds_ils_page, span_text(name), &arena, &page);
+        if (rc < 0)
+            return rc;
+        size += rc == 1 ? strlen(page->entries) : 0;
+        if (rc == 1 && page->version > since)
+            ils_directory_copy_revocations(page->entries, start, out);
+    }
+    return 0;
 }
 
 /* ---- Duplicates ------------------------------------------------------------------------- */

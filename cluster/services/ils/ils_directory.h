@@ -4,6 +4,9 @@
  * Pages with the same number are adjacent in the store, so a lookup is one short scan of the
  * local replica, however many clusters there are.
  *
+ * The pages also carry the revocations for which the key document has no room
+ * (oauth_sharing.h).
+ *
  * Threads: any. */
 #pragma once
 
@@ -16,10 +19,11 @@ struct ils_directory {
     struct strbuf pages[ILS_STORE_PAGES];
     uint64_t digests[ILS_STORE_PAGES];
     uint32_t user_count;
-    uint32_t omitted_count; /* keys for which their page had no room */
+    uint32_t omitted_count; /* entries for which their page had no room */
 };
 
-/* Lists this cluster's enabled home users. Reads every user. Returns 0 or a store error. */
+/* Lists this cluster's enabled home users, and those revocations. Reads every user. Returns 0
+ * or a store error. */
 int ils_directory_build(const struct statedb_view *view, struct ils_directory *directory);
 void ils_directory_done(struct ils_directory *directory);
 
@@ -39,6 +43,12 @@ typedef void (*ils_directory_duplicate_fn)(enum ils_directory_key kind, struct s
                                            const char *one, const char *other, void *arg);
 void ils_directory_duplicates(const struct statedb_view *view, ils_directory_duplicate_fn each,
                               void *arg);
+
+/* Like oauth_sharing_export_part(), for the revocations in a cluster's pages. since: a log
+ * index of this cluster. Returns 0, ERR_INVALID for a bad cursor, or a store error. */
+int ils_directory_revocations(const struct statedb_view *view,
+                              const Peering__IlsCluster *cluster, uint64_t since,
+                              struct strbuf *cursor, struct strbuf *out);
 
 /* The first node that serves UDS, or NULL. */
 const Peering__Endpoint *ils_directory_server(const Peering__IlsMember *member);

@@ -200,6 +200,7 @@ static int ldap_fetch_add_user(struct ldap_conn *c, LDAPMessage *entry, void *ar
     }
     if (strncasecmp(user->values[LDAP_SCHEMA_DIRECTORY_URI], "sip:", 4) == 0)
         user->values[LDAP_SCHEMA_DIRECTORY_URI] += 4; /* msRTCSIP-PrimaryUserAddress */
+    user->password_ms = ldap_schema_password_time(&f->schema, c, entry);
     const struct ldap_image photo = ldap_image_read(&f->schema, c, entry, NULL);
     if (photo.type || photo.bad_attribute)
         user->photo = memcpy(ldap_fetch_allocate(f, sizeof(photo), alignof(void *)), &photo,
@@ -216,9 +217,9 @@ static int ldap_fetch_add_user(struct ldap_conn *c, LDAPMessage *entry, void *ar
 
 static int ldap_fetch_users(struct ldap_fetch *f, struct ldap_conn *c)
 {
-    const char *attributes[LDAP_SCHEMA_FIELD_COUNT + 5] = {f->schema.id_attribute,
-                                                           f->schema.expiry_attribute};
-    size_t count = attributes[1] ? 2 : 1;
+    const char *attributes[LDAP_SCHEMA_FIELD_COUNT + 6] = {
+        f->schema.id_attribute, f->schema.password_attribute, f->schema.expiry_attribute};
+    size_t count = attributes[2] ? 3 : 2;
     for (const char *const *photo = f->schema.photo_attributes; *photo; photo++)
         attributes[count++] = *photo;
     for (size_t i = 0; i < LDAP_SCHEMA_FIELD_COUNT; i++)

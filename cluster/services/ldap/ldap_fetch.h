@@ -46,6 +46,7 @@ struct ldap_fetch_user {
     unsigned bad_values;    /* a bit for each value that is "" because it was not UTF-8 */
     const char *manager_dn; /* of a manager who is not in the result, or NULL */
     const struct ldap_image *photo; /* NULL: the entry has no such attribute */
+    uint64_t password_ms;           /* ldap_schema_password_time() */
     struct ldap_fetch_link *groups;
     const char *address; /* for the caller */
     size_t visit;        /* private */

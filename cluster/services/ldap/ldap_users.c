@@ -7,8 +7,10 @@
 #include "cluster/services/directory/directory_address.h"
 #include "cluster/services/directory/directory_sync.h"
 #include "cluster/services/directory/directory_user.h"
+#include "cluster/services/grant/grant_revocation.h"
 #include "cluster/services/ldap/ldap_absent.h"
 #include "cluster/services/ldap/ldap_audit.h"
+#include "cluster/services/ldap/ldap_auth.h"
 #include "cluster/services/ldap/ldap_groups.h"
 #include "cluster/services/ldap/ldap_photos.h"
 #include "cluster/services/ldap/ldap_rename.h"
@@ -16,6 +18,7 @@
 #include "cluster/services/ldap/ldap_values.h"
 #include "cluster/services/object/object_edit.h"
 #include "proto/rpc/object/object_rules.h"
+#include "replication/read/read.h"
 #include "replication/read/read_removal.h"
 
 static bool ldap_users_is_ours(const struct ldap_sync *s, const Admin__EndUser *user)
@@ -276,6 +279,21 @@ static void ldap_users_preview_heir(struct ldap_sync *s, const struct ldap_fetch
     ++*(exists ? &run->job->updated : &run->job->created);
 }
 
+/* A new password ends the tokens of earlier logins. An account has none from before its
+ * creation. */
+static void ldap_users_follow_password(struct ldap_sync *s, const struct ldap_fetch_user *entry,
+                                       const Admin__EndUser *user)
+{
+    struct job_run *run = s->run;
+    READ_OWNED Store__UserRow *account = NULL;
+
+    if (entry->password_ms && !run->job->dry_run && strcmp(user->ldap_id, entry->id) == 0 &&
+        read_user(run->view, span_text(user->address), &account) == 1 &&
+        entry->password_ms > account->created_us / 1000 &&
+        ldap_auth_is_enabled(run->view, s->source.directory->name))
+        grant_revocation_stage_password(run->view, &run->batch, user, entry->password_ms);
+}
+
 static void ldap_users_apply_entry(struct ldap_sync *s, const struct ldap_fetch_user *entry)
 {
     struct job_run *run = s->run;
@@ -289,6 +307,8 @@ static void ldap_users_apply_entry(struct ldap_sync *s, const struct ldap_fetch_
     }
     if (!ldap_users_match(s, entry, &former))
         return;
+    if (former)
+        ldap_users_follow_password(s, entry, former);
     Admin__EndUser *user = ldap_users_merge(s, entry, former);
     struct job_item item = {0, user->name, &job->created};
     const struct object_edit edit = {

@@ -251,7 +251,7 @@ int oauth_keys_stage_replace(const struct statedb_view *view, struct span cluste
     for (int i = 0; i < count; i++)
         jwt_key_free(keys[i]);
     if (rc == 0)
-        oauth_sharing_stage_import(view, cluster, document, batch);
+        (void)oauth_sharing_stage_import(view, cluster, document, &(size_t){0}, batch);
     if (rc != ERR_EXISTS)
         return rc < 0 ? rc : count;
     strbuf_add_text(why,

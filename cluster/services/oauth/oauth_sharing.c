@@ -2,18 +2,19 @@
 #include "cluster/services/oauth/oauth_sharing.h"
 
 #include <jansson.h>
+#include <stdlib.h>
 
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/grant/grant_revocation.h"
-#include "cluster/services/oauth/oauth_keys.h"
 #include "proto/json/json_document.h"
 #include "proto/rpc/object/kinds_ldap.h"
 #include "replication/read/read.h"
 #include "replication/read/read_address.h"
 
 enum { SHARING_CLOCK_AHEAD_MAX_MS = 60000, SHARING_ID_MAX = 256 };
+enum { SHARING_PART_ROWS_MAX = 5000 }; /* read for one part, also if it leaves them out */
 
 static int sharing_find_by_name(const struct statedb_view *view, const char *user_id,
                                 const char *directory_uri, struct arena *arena,
@@ -74,12 +75,6 @@ int oauth_sharing_find_user(const struct statedb_view *view,
     return rc < 0 ? rc : !rc;
 }
 
-struct sharing_export {
-    const struct statedb_view *view;
-    struct strbuf *out;
-    size_t count, size_max;
-};
-
 static bool sharing_has_left(const struct statedb_view *view, const Admin__TokenRevocation *row)
 {
     CLEANUP(arena_done) struct arena arena = {0};
@@ -91,10 +86,10 @@ static bool sharing_has_left(const struct statedb_view *view, const Admin__Token
     return rc == 0 || (rc == 1 && account->is_disabled);
 }
 
-static bool sharing_export_one(const void *object, void *arg)
+/* The row's entry, which the caller frees; NULL if it has none. */
+static char *sharing_write_entry(const struct statedb_view *view,
+                                 const Admin__TokenRevocation *row)
 {
-    const Admin__TokenRevocation *row = object;
-    struct sharing_export *export = arg;
     CLEANUP(arena_done) struct arena arena = {0};
     Admin__EndUser *user = NULL;
     const json_int_t at = (json_int_t)row->revoked_ms;
@@ -109,28 +104,87 @@ static bool sharing_export_one(const void *object, void *arg)
                           "ccid", row->client_id);
     else if (!row->address[0])
         entry = json_pack("{s:I,s:s}", "at", at, "ccid", row->client_id);
-    else if (directory_user_by_address(export->view, span_text(row->address), &arena, &user) ==
+    else if (directory_user_by_address(view, span_text(row->address), &arena, &user) ==
              1) /* stored by 0.2.0 */
         entry = json_pack("{s:I,s:s,s:s,s:s}", "at", at, "uid", user->name, "uri",
                           user->directory_uri, "ccid", row->client_id);
-    if (entry && row->user_id[0] && !row->client_id[0] && sharing_has_left(export->view, row))
+    if (entry && row->user_id[0] && !row->client_id[0] && sharing_has_left(view, row))
         (void)json_object_set_new(entry, "left", json_true());
     char *text = entry ? json_dumps(entry, JSON_COMPACT) : NULL;
+    json_decref(entry);
+    return text;
+}
+
+struct sharing_export {
+    const struct statedb_view *view;
+    uint64_t since;
+    struct strbuf *out, *cursor;
+    size_t count, seen, size_max;
+};
+
+static bool sharing_export_one(const void *object, void *arg)
+{
+    const Admin__TokenRevocation *row = object;
+    struct sharing_export *export = arg;
+    char *text = row->version > export->since ? sharing_write_entry(export->view, row) : NULL;
     if (text)
         strbuf_printf(export->out, "%s%s", export->count++ ? "," : "", text);
     free(text);
-    json_decref(entry);
-    return export->count < OAUTH_SHARING_REVOCATIONS_MAX &&
-           export->out->size < export->size_max;
+    if (export->count < OAUTH_SHARING_REVOCATIONS_MAX && export->out->size < export->size_max &&
+        ++export->seen < SHARING_PART_ROWS_MAX)
+        return true;
+    strbuf_add_text(export->cursor, row->name);
+    return false;
+}
+
+int oauth_sharing_export_part(const struct statedb_view *view, uint64_t since,
+                              struct strbuf *cursor, struct strbuf *out)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    const struct span after = arena_copy(&arena, strbuf_span(cursor));
+    struct sharing_export export = {.view = view,
+                                    .since = since,
+                                    .out = out,
+                                    .cursor = cursor,
+                                    .size_max = out->size + OAUTH_SHARING_PART_SIZE};
+    strbuf_clear(cursor);
+    return grant_revocation_list_recent(view, after, sharing_export_one, &export);
 }
 
 int oauth_sharing_export(const struct statedb_view *view, struct strbuf *out)
 {
-    struct sharing_export export = {view, out, 0, out->size + OAUTH_KEYS_DOCUMENT_MAX / 2};
+    CLEANUP(strbuf_done) struct strbuf cursor = {0};
     strbuf_add_byte(out, '[');
-    const int rc = grant_revocation_list_recent(view, sharing_export_one, &export);
+    const int rc = oauth_sharing_export_part(view, 0, &cursor, out);
     strbuf_add_byte(out, ']');
     return rc;
+}
+
+struct sharing_omitted {
+    const struct statedb_view *view;
+    oauth_sharing_entry_fn each;
+    void *arg;
+};
+
+static bool sharing_pass_omitted(const void *row, void *arg)
+{
+    const struct sharing_omitted *omitted = arg;
+    char *text = sharing_write_entry(omitted->view, row);
+    if (text)
+        omitted->each(span_text(text), omitted->arg);
+    free(text);
+    return true;
+}
+
+int oauth_sharing_each_omitted(const struct statedb_view *view, oauth_sharing_entry_fn each,
+                               void *arg)
+{
+    CLEANUP(strbuf_done) struct strbuf cursor = {0}, newest = {0};
+    const int rc = oauth_sharing_export_part(view, 0, &cursor, &newest);
+    if (rc < 0 || cursor.size == 0)
+        return rc;
+    return grant_revocation_list_recent(view, strbuf_span(&cursor), sharing_pass_omitted,
+                                        &(struct sharing_omitted){view, each, arg});
 }
 
 static void sharing_import_one(const struct statedb_view *view, struct span cluster,
@@ -173,15 +227,35 @@ static void sharing_import_one(const struct statedb_view *view, struct span clus
     grant_revocation_stage_copy(view, batch, &copy);
 }
 
-void oauth_sharing_stage_import(const struct statedb_view *view, struct span cluster,
-                                struct span document, struct object_batch *batch)
+struct sharing_dated {
+    json_int_t at;
+    size_t place; /* in the document */
+};
+
+static int sharing_compare_dated(const void *one, const void *other)
 {
-    json_t *json = json_document_parse_large(document, JSON_REJECT_DUPLICATES, NULL);
+    const struct sharing_dated *a = one, *b = other;
+    if (a->at != b->at)
+        return a->at < b->at ? -1 : 1;
+    return (a->place < b->place) - (a->place > b->place);
+}
+
+bool oauth_sharing_stage_import(const struct statedb_view *view, struct span cluster,
+                                struct span document, size_t *position,
+                                struct object_batch *batch)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    json_auto_t *json = json_document_parse_large(document, JSON_REJECT_DUPLICATES, NULL);
     const json_t *entries = json_object_get(json, "revocations");
     const size_t count = json_array_size(entries);
-    /* Oldest first, so that a user's latest revocation wins. */
-    for (size_t i = MIN(count, OAUTH_SHARING_REVOCATIONS_MAX);
-         i > 0 && batch->count < OBJECT_BATCH_OPS_FULL; i--)
-        sharing_import_one(view, cluster, json_array_get(entries, i - 1), batch);
-    json_decref(json);
+    struct sharing_dated *order = arena_zeroed(&arena, (count + 1) * sizeof(*order));
+    for (size_t i = 0; i < count; i++)
+        order[i] = (struct sharing_dated){
+            json_integer_value(json_object_get(json_array_get(entries, i), "at")), i};
+    /* In one batch, a user's latest revocation must be the last. */
+    qsort(order, count, sizeof(*order), sharing_compare_dated);
+    for (; *position < count && batch->count < OBJECT_BATCH_OPS_FULL; ++*position)
+        sharing_import_one(view, cluster, json_array_get(entries, order[*position].place),
+                           batch);
+    return *position >= count;
 }

@@ -47,6 +47,7 @@ void telephony_learned_export(const struct statedb_view *view, Admin__TokenKeyEx
         one->port = server->services_port;
         one->version = member->software;
         one->keys = member->keys;
+        one->revocation_index = network.rows[i]->version;
         one->public_url = public_url_clean(member->public_url, arena);
         one->servers = arena_zeroed(arena, member->n_endpoints * sizeof(char *));
         for (size_t k = 0; k < member->n_endpoints; k++)

@@ -7,7 +7,9 @@
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/core/services_propose.h"
+#include "cluster/services/ils/ils_directory.h"
 #include "cluster/services/oauth/oauth_keys.h"
+#include "cluster/services/oauth/oauth_sharing.h"
 #include "cluster/services/object/object_edit.h"
 #include "cluster/services/object/object_rpc.h"
 #include "cluster/services/telephony/phone/phone_remote_trunk.h"
@@ -21,6 +23,7 @@
 #include "cluster/services/telephony/telephony_sync.h"
 #include "presenced/admin/v1/object.pb-c.h"
 #include "presenced/admin/v1/telephony.rpc.h"
+#include "proto/rpc/object/kinds_oauth.h"
 #include "replication/read/read.h"
 #include "replication/replica.h"
 
@@ -209,8 +212,49 @@ static void telephony_export_keys(struct rpc_call *call,
     answer.version = rpc_call_text(call, services->version);
     answer.key_count = (uint32_t)rc;
     answer.keys = keys.data;
+    answer.revocation_index = object_store_version(view, &kinds_oauth_revocation);
     telephony_learned_export(view, &answer, &call->arena);
     rpc_call_finish(call, &answer.base);
+}
+
+/* Returns 0, ERR_NOT_FOUND for an unknown cluster, ERR_INVALID or a store error. */
+static int telephony_write_revocations(struct rpc_call *call,
+                                       const Admin__ExportRevocationsRequest *request,
+                                       struct strbuf *cursor, struct strbuf *out)
+{
+    const struct statedb_view *view = services_context_view(call);
+    if (!request->cluster_id[0])
+        return oauth_sharing_export_part(view, request->since, cursor, out);
+    const struct ils_network network = ils_store_read(view, &call->arena);
+    const Peering__IlsCluster *row = ils_store_find(&network, request->cluster_id);
+    return row ? ils_directory_revocations(view, row, request->since, cursor, out)
+               : ERR_NOT_FOUND;
+}
+
+static void telephony_export_revocations(struct rpc_call *call,
+                                         const Admin__ExportRevocationsRequest *request)
+{
+    Admin__RevocationExport answer = ADMIN__REVOCATION_EXPORT__INIT;
+    CLEANUP(strbuf_done) struct strbuf cursor = {0}, document = {0};
+    if (!services_context_has_directory(call))
+        return;
+    strbuf_add_text(&cursor, request->after);
+    strbuf_add_text(&document, "{\"revocations\":[");
+    const int rc = telephony_write_revocations(call, request, &cursor, &document);
+    strbuf_add_text(&document, "]}");
+    answer.revocations = document.data;
+    answer.next = arena_text(&call->arena, strbuf_span(&cursor));
+    if (rc == ERR_NOT_FOUND)
+        rpc_call_fail(call, RPC_STATUS_NOT_FOUND, NULL, "the ILS network has no cluster %.200s",
+                      request->cluster_id);
+    else if (rc == ERR_INVALID)
+        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL,
+                      "`after` is not from an earlier part");
+    else if (rc < 0)
+        rpc_call_fail(call, RPC_STATUS_UNAVAILABLE, NULL, "the revocations cannot be read: %s",
+                      err_name(rc));
+    else
+        rpc_call_finish(call, &answer.base);
 }
 
 /* ---- Descriptions of redundancy groups -------------------------------------------------- */
@@ -269,6 +313,8 @@ static const struct rpc_method telephony_methods[] = {
      * the keys that the answer lacks. */
     ADMIN_METHOD_WITH(TelephonyClusterService_ExportTokenKeys, ADMIN, telephony_export_keys,
                       .is_consistent = true, .is_piece = true),
+    ADMIN_METHOD_WITH(TelephonyClusterService_ExportRevocations, ADMIN,
+                      telephony_export_revocations, .is_consistent = true, .is_piece = true),
     ADMIN_METHOD(GroupDescriptionService_Set, OPERATOR, telephony_describe_group),
 };
 

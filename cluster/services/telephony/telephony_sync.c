@@ -25,6 +25,7 @@
 #include "cluster/services/telephony/phone/phone_destinations.h"
 #include "cluster/services/telephony/phone/phone_setup.h"
 #include "cluster/services/telephony/service_profile.h"
+#include "cluster/services/telephony/telephony_backlog.h"
 #include "cluster/services/telephony/telephony_learned.h"
 #include "cluster/services/telephony/telephony_module.h"
 #include "cluster/services/telephony/telephony_remote.h"
@@ -58,6 +59,7 @@ struct keysync {
     struct http_client *client;
     struct wheel_timer tick;
     struct keysync_schedule *schedules;
+    struct telephony_backlog *backlog;
     struct metric *totals[KEYSYNC_STATUSES];
 };
 
@@ -85,6 +87,8 @@ static void keysync_end(struct keysync_run *run, enum rpc_status status, const c
     struct object_error error;
     if (text)
         (void)object_value_fail(&error, status, NULL, "%s", text);
+    if (!text)
+        telephony_backlog_fetch(run->sync->backlog);
     run->done(text ? &error : NULL, run->arg);
     free(run);
 }
@@ -272,6 +276,8 @@ static void keysync_fetched(const struct telephony_remote_reply *reply, void *ar
                                    &reason);
     if (status == TELEPHONY_REMOTE_OK)
         keysync_compare_time(reply->result, &reason);
+    if (reply->status == TELEPHONY_REMOTE_OK)
+        telephony_backlog_note(run->sync->backlog, old, reply->result);
     run->has_more =
         reply->status == TELEPHONY_REMOTE_OK &&
         !telephony_learned_stage(replica_view(services->replica), &now, reply->result, &batch);
@@ -480,6 +486,7 @@ void *telephony_sync_open(struct services_context *services)
     struct keysync *sync = mem_zeroed(1, sizeof(*sync));
     sync->services = services;
     sync->client = http_client_new(services->loop);
+    sync->backlog = telephony_backlog_new(services, &sync->client);
     sync->tick = (struct wheel_timer){.expired = keysync_tick, .arg = sync};
     for (size_t i = 0; i < KEYSYNC_STATUSES; i++)
         sync->totals[i] =
@@ -505,5 +512,6 @@ void telephony_sync_free(void *state)
         free(sync->schedules);
         sync->schedules = next;
     }
+    telephony_backlog_free(sync->backlog);
     free(sync);
 }

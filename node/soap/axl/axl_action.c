@@ -3,6 +3,7 @@
 
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
+#include "base/util/decimal.h"
 #include "base/util/utf8.h"
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/login/login_reason.h"
@@ -146,6 +147,7 @@ static void axl_got_token_keys(struct axl_call *call, const void *reply)
     xml_builder_leaf_number(&call->out, "time", wallclock_us() / 1000000);
     xml_builder_leaf_number(&call->out, "keyCount", export->key_count);
     xml_builder_leaf(&call->out, "keys", export->keys);
+    xml_builder_leaf_number(&call->out, "revocationIndex", export->revocation_index);
     xml_builder_leaf_bool(&call->out, "writable", *(const bool *)call->state);
     xml_builder_leaf(&call->out, "ilsRole", export->ils_role);
     axl_write_servers(call, export->servers, export->n_servers, export->public_url);
@@ -158,6 +160,7 @@ static void axl_got_token_keys(struct axl_call *call, const void *reply)
         xml_builder_leaf_number(&call->out, "port", one->port);
         xml_builder_leaf(&call->out, "version", one->version);
         xml_builder_leaf(&call->out, "keys", one->keys);
+        xml_builder_leaf_number(&call->out, "revocationIndex", one->revocation_index);
         xml_builder_leaf(&call->out, "reason", one->reason);
         axl_write_servers(call, one->servers, one->n_servers, one->public_url);
         xml_builder_close(&call->out);
@@ -176,6 +179,30 @@ static void axl_get_token_keys(struct axl_call *call)
     call->inquiry.caller.role = RPC_ROLE_ADMIN;
     axl_call_ask(call, "TelephonyClusterService", "ExportTokenKeys", &request,
                  &admin__token_key_export__descriptor, axl_got_token_keys);
+}
+
+static void axl_got_revocations(struct axl_call *call, const void *reply)
+{
+    const Admin__RevocationExport *export = reply;
+    axl_call_begin(call);
+    xml_builder_leaf(&call->out, "revocations", export->revocations);
+    xml_builder_leaf(&call->out, "next", export->next);
+    axl_call_finish(call);
+}
+
+/* Read-only AXL access is enough, as for the keys. Without a number in `since` it returns all.
+ */
+static void axl_get_revocations(struct axl_call *call)
+{
+    Admin__ExportRevocationsRequest request = ADMIN__EXPORT_REVOCATIONS_REQUEST__INIT;
+    request.cluster_id = UNCONST(axl_call_child_text(call->arguments, "clusterId"));
+    request.after = UNCONST(axl_call_child_text(call->arguments, "after"));
+    if (decimal_u64(span_text(axl_call_child_text(call->arguments, "since")), &request.since) <
+        0)
+        request.since = 0;
+    call->inquiry.caller.role = RPC_ROLE_ADMIN;
+    axl_call_ask(call, "TelephonyClusterService", "ExportRevocations", &request,
+                 &admin__revocation_export__descriptor, axl_got_revocations);
 }
 
 static void axl_central_profile_stored(struct axl_call *call, const void *object)
@@ -289,6 +316,7 @@ const struct axl_operation axl_action_operations[] = {
     {"doAuthenticateUser", axl_authenticate_user},
     {"doLdapSync", axl_do_ldap_sync},
     {"getLdapSyncStatus", axl_get_sync_status},
+    {"getRevocations", axl_get_revocations},
     {"getTokenKeys", axl_get_token_keys},
     {"getUserLogins", axl_get_user_logins},
     {"setCentralProfile", axl_set_central_profile},

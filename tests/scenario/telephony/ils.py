@@ -20,6 +20,7 @@ from telephony.ils_site import (ILS_PASSWORD, LIMIT_S, add_user, clusters, expec
                                 join, name_cluster, update, wait_home, wait_up_to_date)
 from telephony.provisioning import Telephony, add_app_user, ctl_json, findings, uds_url, web_session
 from web.browser import Browser
+from wire import stream_error
 
 started = contextlib.ExitStack()
 HOMES = {"hub1": "erin", "hub2": "frank", "spoke1": "gina", "spoke2": "hank"}
@@ -308,6 +309,35 @@ def central_learns_clusters_and_keys():
     records = [line.split() for line in s.central.ctl("dns").stdout.splitlines()]
     order = {r[7].split(".")[0]: r[4] for r in records if r and r[0].startswith("_cisco-uds")}
     expect(order == {"hub1": "10", "hub2": "20", "spoke1": "20", "spoke2": "20"}, order)
+
+
+@case
+def every_revocation_of_a_mass_departure_reaches_the_central_cluster():
+    """From the hub that it asks, and from a spoke two hops behind it. The key document has the
+    newest 500, and the users with a token are the first and the 600th of 1,200."""
+    s = site()
+    for node in (s.hub1, s.spoke2):
+        names = [f"{node.name}-{number:04}" for number in range(1200)]
+        holders = [names.pop(600), names.pop(0)]
+        s.central.add_users(*holders)
+        for cluster in (s.central, node):
+            cluster.ctl("bulk", "insert", "-", stdin="\n".join(["USER ID", *names]))
+        for name in holders:
+            add_user(node, name, "--im-enabled=false")
+        granted = [tokens.get_tokens(node, name)["access_token"] for name in holders]
+        wires = [tokens.token_login(s.central, token) for token in granted]
+        node.ctl("bulk", "update", "--where", f"name={node.name}-*", "--disabled")
+
+        def are_refused(granted=granted):
+            s.central.ctl("telephony", "sync", "hub1")
+            results = {tokens.attempt(s.central, tokens.oauthbearer(token)) for token in granted}
+            return results == {"not-authorized"}
+
+        wait_for(f"the revocations of {node.name}", are_refused, LIMIT_S)
+        for wire in wires:  # as for every user who has left
+            expect(stream_error(wire) != "nothing", wire.jid)
+    for node in s.nodes:
+        expect(findings(node, "ils") == {}, node.name)
 
 
 @case

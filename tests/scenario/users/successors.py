@@ -24,6 +24,7 @@ from peering.peers import RelayedServer, peer, wait_drained
 from people import bare, condition
 from release.released import PREVIOUS, released_build
 from server import PASSWORD, Cluster, Server
+from telephony import epas
 from telephony.provisioning import Telephony, add_app_user
 from users.slapd import Slapd, person, person_dn
 from wire import CLIENT, can_sign_in, signed_in
@@ -237,6 +238,35 @@ def a_refresh_asks_the_directory_within_its_time_limit():
         expect(time.monotonic() - begun < 9, "the limit is 3 s")
     finally:
         s.slapd.thaw()
+
+
+@case
+def a_sync_ends_the_tokens_from_before_a_new_ldap_password():
+    s = hire("changes", "keeps")
+    before, kept = get_tokens(s.t1, "changes"), get_tokens(s.t1, "keeps")
+    keys = [epas.login(s.n1, "changes", secret)
+            for secret in (before["access_token"], PASSWORD.format("changes"))]
+    second = int(time.time())
+    wait_for("the next second, the unit of pwdChangedTime", lambda: time.time() > second + 1.1)
+    s.slapd.replace(person_dn("changes"), userPassword="another")
+    after = get_tokens(s.t1, "changes", "another")
+    s.n1.ctl("ldap", "preview", "corp")
+    expect(attempt(before) == "success", "a preview has revoked")
+    sync(s.t1)
+    s.n1.ctl("telephony", "sync", "t1")
+    results = [attempt(grant) for grant in (before, after, kept)]
+    expect(results == ["not-authorized", "success", "success"], results)
+    for key in keys:
+        expect("revoked" in str(epas.fault_of(epas.system_config, s.n1, key)))
+    sync(s.n1, s.t1)
+    expect(attempt(after) == "success" and refreshes(after), "a later sync has revoked")
+    key = epas.login(s.n1, "keeps", PASSWORD.format("keeps"))
+    second = int(time.time())
+    wait_for("the next second", lambda: time.time() > second + 1.1)
+    s.slapd.replace(person_dn("keeps"), userPassword="another")
+    sync(s.n1)  # the central cluster's own sync is enough
+    expect(attempt(kept) == "not-authorized")
+    expect("revoked" in str(epas.fault_of(epas.system_config, s.n1, key)))
 
 
 @case

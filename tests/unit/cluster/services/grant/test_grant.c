@@ -184,6 +184,42 @@ static void a_failed_read_lifts_no_revocation(void **state)
     }
 }
 
+static size_t change_password(uint64_t changed_ms)
+{
+    struct object_batch batch = {0};
+    Admin__EndUser user = ADMIN__END_USER__INIT;
+    user.address = (char *)STORE_ALICE;
+    user.ldap_id = (char *)"entry";
+    grant_revocation_stage_password(view(), &batch, &user, changed_ms);
+    const size_t count = batch.count;
+    if (count > 0)
+        assert_int_equal(commit(&batch), STORE__RESULT__OUTCOME__DONE);
+    object_batch_done(&batch);
+    return count;
+}
+
+static void a_new_ldap_password_revokes_earlier_logins_once(void **state)
+{
+    struct grant grant = grant_of(GRANT_TOKEN, STORE_ALICE, NULL);
+    const uint64_t now_ms = grant.stamp.login_ms, changed_ms = now_ms - HOUR_MS;
+    (void)state;
+    assert_int_equal(change_password(now_ms + HOUR_MS), 0);
+    assert_int_equal(change_password(now_ms - (1000ULL * HOUR_MS)), 0);
+    assert_true(change_password(changed_ms) > 0);
+    assert_int_equal(change_password(changed_ms), 0);
+    grant.stamp.login_ms = changed_ms;
+    assert_int_equal(grant_check(view(), &grant), GRANT_VALID);
+    grant.stamp.login_ms = changed_ms - 1;
+    assert_int_equal(grant_check(view(), &grant), GRANT_REVOKED);
+
+    /* A reset has no time. An earlier change does not take its revocation back. */
+    assert_true(change_password(UINT64_MAX) > 0);
+    assert_int_equal(change_password(UINT64_MAX), 0);
+    assert_true(change_password(changed_ms + 1) > 0);
+    grant.stamp.login_ms = now_ms - 1;
+    assert_int_equal(grant_check(view(), &grant), GRANT_REVOKED);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -192,6 +228,7 @@ int main(void)
         GRANT_TEST(a_failed_read_lifts_no_revocation),
         GRANT_TEST(revocations_have_a_scope),
         GRANT_TEST(a_copied_revocation_of_an_entry_needs_no_account),
+        GRANT_TEST(a_new_ldap_password_revokes_earlier_logins_once),
         GRANT_TEST(polling_reports_each_revocation_once),
         GRANT_TEST(each_generation_is_used_once),
     };
