@@ -18,6 +18,27 @@
 
 /* ---- Lists ------------------------------------------------------------------------------ */
 
+bool read_privacy_blocked_after(const struct statedb_view *view, struct span user,
+                                struct span address, uint64_t index)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+    const struct span domain = routing_domain(address);
+    const struct span covers[] = {address, address_bare_of(address),
+                                  span_from(address, (size_t)(domain.ptr - address.ptr)),
+                                  domain};
+    bool is_covered = false;
+
+    for (size_t i = 0; i < COUNT_OF(covers); i++) {
+        READ_OWNED Store__BlockRow *row = NULL;
+        keyspace_pair(&key, KEYSPACE_GROUP, user, covers[i]);
+        const int rc = READ_ROW(view, KEYSPACE_BLOCKS, &key, store__block_row, &row);
+        if (rc < 0 || (rc == 1 && row->index <= index))
+            return false;
+        is_covered = is_covered || rc == 1;
+    }
+    return is_covered;
+}
+
 Store__PrivacyList *read_privacy_find(const Store__PrivacyLists *lists, const char *name)
 {
     for (size_t i = 0; i < lists->n_lists; i++)

@@ -50,6 +50,11 @@ int read_privacy(const struct statedb_view *view, struct span user, struct arena
 /* Also true after a failed read. */
 bool read_privacy_is_stored(const struct statedb_view *view, struct span user);
 
+/* Whether the block rows cover an address, and only by entries from after a log index. False
+ * for a user with stored lists, whose items have no index, and after a failed read. */
+bool read_privacy_blocked_after(const struct statedb_view *view, struct span user,
+                                struct span address, uint64_t index);
+
 /* NULL if there is no such list. */
 Store__PrivacyList *read_privacy_find(const Store__PrivacyLists *lists, const char *name);
 /* The session's active list, or NULL. */

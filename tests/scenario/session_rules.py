@@ -55,6 +55,30 @@ def blocking_both_ways():
 
 
 @case
+def blocking_each_other_at_once():
+    a, b = people("alice", "bob")
+    befriend(a, b)
+    alice, bob = online(a), online(b)
+    pairs = ((alice, bob), (bob, alice))
+    for _ in range(20):
+        for wire, other in pairs:
+            presence_of(wire, other.jid)
+        for wire, other in pairs:
+            wire.send("<iq type='set' id='both'><block xmlns='urn:xmpp:blocking'>"
+                      f"<item jid='{other.jid.partition('/')[0]}'/></block></iq>")
+        for wire, other in pairs:
+            presence_of(wire, other.jid, "unavailable")
+        for wire, other in pairs:
+            block(wire, other.jid.partition("/")[0], "unblock")
+    # A block that comes later shows no resource to the user who was blocked first.
+    block(alice, bare(b))
+    sync(alice), sync(bob)
+    block(bob, bare(a))
+    sync(alice)
+    expect(not presences(sync(bob), bare(a), "unavailable"), "the first blocker was shown")
+
+
+@case
 def blocking_pushes_and_lists():
     a, b = people("alice", "bob")
     desk, phone = online(a, "desk"), online(a, "phone")

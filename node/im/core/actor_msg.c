@@ -51,6 +51,8 @@ static void actor_msg_deliver_to(struct actor_msg *n, struct span user)
             wall_presence_receive(w, user, n);
         else
             availability_received(w, user, n->presence, n->is_directed);
+        if (n->revoked_index)
+            block_change_receive(w, user, n);
         break;
     case ACTOR_MSG_PROBE:
         availability_probed(w, user, n->presence->from, n->since_ms);

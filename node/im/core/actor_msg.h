@@ -51,11 +51,12 @@ struct actor_msg {
     struct packet *packet;
     struct presence *presence;
     uint64_t after_index;
-    const char *reason; /* static */
-    uint64_t since_ms;  /* probe: see availability_probed() */
-    bool is_held;       /* ACTOR_MSG_ROOM: it waits for a message of its sender */
-    bool is_directed;   /* presence: deliver regardless of subscription */
-    bool is_withdrawal; /* unavailable presence that crosses a new wall */
+    uint64_t revoked_index; /* of the change that unavailable presence results from, or 0 */
+    const char *reason;     /* static */
+    uint64_t since_ms;      /* probe: see availability_probed() */
+    bool is_held;           /* ACTOR_MSG_ROOM: it waits for a message of its sender */
+    bool is_directed;       /* presence: deliver regardless of subscription */
+    bool is_withdrawal;     /* unavailable presence that crosses a new wall */
     /* ACTOR_MSG_RESERVED: stanza n of session sender_id, and the recipient and its sequence
      * number. */
     char sender_id[SESSION_ID_SIZE];

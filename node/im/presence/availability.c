@@ -58,6 +58,7 @@ static void availability_send(struct user *u, const struct live_session *l, stru
     actor_msg_add_user(n, address_bare_of(to));
     n->presence = availability_made(l, p, is_directed ? to : SPAN_NONE);
     n->after_index = MAX(after_index, l->last_put);
+    n->revoked_index = p ? 0 : after_index;
     n->is_directed = is_directed;
     /* An occupant leaves a remote room after its last message has been queued. */
     if (l->session && n->presence->kind == PRESENCE_UNAVAILABLE &&

@@ -12,6 +12,7 @@
 #include "node/im/remote/remote_peer.h"
 #include "node/im/room/room_status.h"
 #include "node/im/stream/session_output.h"
+#include "replication/read/read_privacy.h"
 #include "replication/read/read_wall.h"
 
 struct block_change {
@@ -98,15 +99,18 @@ static bool block_change_is_directed(const struct live_session *l, struct span u
 }
 
 /* The blocker's worker cannot tell which resources its clients hold, so it is sent all. */
-static void block_change_answer(struct user *u, struct span blocker)
+static void block_change_answer(struct user *u, struct span blocker, uint64_t index)
 {
+    const bool was_shown =
+        read_privacy_blocked_after(im_view(u->worker->im), user_name(u), blocker, index);
     const bool is_subscriber = user_has_subscriber(u, blocker);
     for (const struct live_session *l = u->live_sessions; l; l = l->next)
         if (((is_subscriber && live_session_visible(l) && !l->is_hidden) ||
              block_change_is_directed(l, blocker)) &&
-            !user_hides_from(u, l, blocker, true))
+            (was_shown || !user_hides_from(u, l, blocker, true)))
             block_change_send(u->worker, ACTOR_MSG_HIDDEN, span_text(l->address), blocker, 0);
-    if (is_subscriber && u->published && !user_hides_from(u, u->published, blocker, true))
+    if (is_subscriber && u->published &&
+        (was_shown || !user_hides_from(u, u->published, blocker, true)))
         block_change_send(u->worker, ACTOR_MSG_HIDDEN, span_text(u->published->address),
                           blocker, 0);
 }
@@ -345,11 +349,13 @@ void block_change_receive(struct im_worker *w, struct span user, const struct ac
     if (!u || read_wall_separates(im_view(w->im), user, from))
         return;
     if (n->kind == ACTOR_MSG_BLOCKED) {
-        block_change_answer(u, from);
+        block_change_answer(u, from, n->after_index);
     } else if (n->kind == ACTOR_MSG_UNBLOCKED) {
         if (u->sessions && user_contact(u, from).is_to)
             block_change_send_items(u, from);
-    } else {
+    } else if (n->kind == ACTOR_MSG_HIDDEN ||
+               (u->sessions && user_blocks(u, READ_PRIVACY_PRESENCE_IN, from) &&
+                read_privacy_blocked_after(im_view(w->im), user, from, n->revoked_index))) {
         if (user_blocks(u, READ_PRIVACY_PRESENCE_IN, from))
             (void)hashmap_remove(&u->seen_remote, from);
         for (struct session *s = u->sessions; s; s = s->next)

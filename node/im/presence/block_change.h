@@ -5,6 +5,9 @@
  * A change of privacy lists, or of a roster item that they depend on, does the same for each
  * session and direction whose verdict it changes (XEP-0016, 2.10 and 2.11).
  *
+ * A worker may know both of two blocks when it handles the first. The order of the log then
+ * decides: a block does not stop the unavailable presence that an earlier one causes.
+ *
  * Each node does this for the sessions that it serves.
  *
  * Threads: the user's worker. */
@@ -22,5 +25,6 @@ void block_change_apply(struct user *u, const Store__FeedRow *row, uint64_t inde
  */
 void block_change_lift(struct user *u, struct span contact);
 
-/* Handles ACTOR_MSG_BLOCKED, ACTOR_MSG_UNBLOCKED and ACTOR_MSG_HIDDEN. */
+/* Handles ACTOR_MSG_BLOCKED, ACTOR_MSG_UNBLOCKED and ACTOR_MSG_HIDDEN. Also delivers
+ * an ACTOR_MSG_PRESENCE with a revoked_index, if a later block has dropped it. */
 void block_change_receive(struct im_worker *w, struct span user, const struct actor_msg *n);
