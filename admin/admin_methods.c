@@ -34,6 +34,7 @@
 #include "admin/system/admin_backup.h"
 #include "admin/system/admin_check.h"
 #include "admin/system/admin_cluster.h"
+#include "admin/system/admin_compare.h"
 #include "admin/system/admin_dns.h"
 #include "admin/system/admin_failover.h"
 #include "admin/system/admin_group.h"
@@ -137,6 +138,7 @@ static const struct services_module *const modules[] = {
     &admin_sessions_module,
     &admin_device_password_module,
     &admin_setting_module,
+    &admin_compare_module,
     &admin_check_module,
     &admin_probe_module,
     &audit_trail_module,

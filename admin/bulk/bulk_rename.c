@@ -8,6 +8,7 @@
 #include "cluster/services/directory/directory_address.h"
 #include "cluster/services/directory/directory_domain.h"
 #include "cluster/services/directory/directory_home.h"
+#include "cluster/services/directory/directory_name.h"
 #include "cluster/services/jobs/job_api.h"
 #include "cluster/services/object/object_rpc.h"
 #include "proto/auth/address.h"
@@ -42,6 +43,43 @@ static Admin__EndUser *renaming_done(struct job_run *run, const char *name, cons
     return NULL;
 }
 
+/* former: the stored user. A dry run remembers the result for the later rows. */
+static void renaming_edit(struct job_run *run, struct job_item item,
+                          const Admin__EndUser *former, char *address, const char *id)
+{
+    Admin__EndUser *user = object_value_clone(former, &run->scratch);
+    const uint32_t updated = run->job->updated;
+
+    user->address = address;
+    user->name = id ? arena_text(&run->scratch, span_text(id)) : user->name;
+    (void)job_run_edit(run, item, former, user);
+    if (run->state && run->job->updated > updated)
+        directory_name_preview_add(
+            run->state, run->view,
+            (struct directory_name_renamed){former->address, user->address, id}, user);
+}
+
+/* In a dry run: a row about a user whom an earlier row has renamed. */
+static void renaming_again(struct job_run *run, struct job_item item,
+                           const struct directory_name_renamed *renamed, char *address,
+                           const char *id)
+{
+    const char *folded = directory_user_fold_address(span_text(address), &run->scratch);
+    const bool has_address =
+        (folded && strcmp(folded, renamed->address) == 0) ||
+        span_is(directory_user_local_part(span_text(renamed->address)), address);
+    Admin__EndUser *former = NULL;
+
+    if (has_address)
+        run->job->unchanged++;
+    else if (directory_name_preview_find(run->preview, run->view, item.subject) != renamed ||
+             directory_user_by_address(run->view, span_text(renamed->stored), &run->scratch,
+                                       &former) != 1)
+        job_run_report(run, item, "error", "there is no user %.200s", item.subject);
+    else
+        renaming_edit(run, item, former, address, id ? id : renamed->id);
+}
+
 static void renaming_row(struct job_run *run, const Admin__JobChunk *chunk,
                          const Admin__BulkRow *row, void *arg)
 {
@@ -59,6 +97,14 @@ static void renaming_row(struct job_run *run, const Admin__JobChunk *chunk,
     }
     const bool is_found =
         directory_home_local(run->view, span_text(name), &run->scratch, &former, &error) == 1;
+    const struct directory_name_renamed *renamed =
+        directory_name_preview_find(run->preview, run->view, name);
+    if (!renamed && is_found)
+        renamed = directory_name_preview_of(run->preview, former->address);
+    if (renamed) {
+        renaming_again(run, item, renamed, address, id);
+        return;
+    }
     const Admin__EndUser *done = renaming_done(run, name, address);
     const char *folded = directory_user_fold_address(span_text(address), &run->scratch);
     if (is_found && folded && strcmp(folded, former->address) == 0)
@@ -69,21 +115,28 @@ static void renaming_row(struct job_run *run, const Admin__JobChunk *chunk,
     } else if (!is_found) {
         job_run_report(run, item, "error", "%s", error.text);
     } else {
-        Admin__EndUser *user = object_value_clone(former, &run->scratch);
-        user->address = address;
-        user->name = id ? id : user->name;
-        (void)job_run_edit(run, item, former, user);
+        renaming_edit(run, item, former, address, id);
     }
 }
 
 /* One row for each step, so that a row may take the address that the previous one has freed. */
 static void renaming_step(struct job_run *run)
 {
+    if (run->job->dry_run && !run->state)
+        run->preview = run->state = directory_name_preview_new();
     bulk_rows_step(run, run->job->dry_run ? JOB_RUN_STEP_ROWS : 1, renaming_row, NULL);
 }
 
-const struct job_type bulk_rename_type = {
-    .name = "rename-users", .has_journal = true, .has_dry_run = true, .step = renaming_step};
+static void renaming_close(void *state)
+{
+    directory_name_preview_free(state);
+}
+
+const struct job_type bulk_rename_type = {.name = "rename-users",
+                                          .has_journal = true,
+                                          .has_dry_run = true,
+                                          .step = renaming_step,
+                                          .close = renaming_close};
 
 static bool renaming_is_column(const char *name)
 {

@@ -23,7 +23,7 @@ API_TASKS = {
                                "Crossing ContentRule RuleTrial Review AuditRecord AuditSyslog",
     "Backup and restore": "BackupSchedule ScheduledBackup Backup Restore PartialRestore Deletion",
     "Nodes and settings": "Cluster Node Group GroupDescription Setting Authority Time "
-                          "OutboundProxy Branding",
+                          "OutboundProxy Branding Configuration",
     "Monitoring": "Health Check Diag Capture Log",
     "Client configuration": "UcService ServiceProfile CentralProfile JabberConfig RemoteAccess",
     "Telephony": "TelephonyCluster PhonePresence Line SipTrunk PresenceGateway Sip IncomingAcl "

@@ -143,6 +143,7 @@ UNTIMED = {
         """Cluster_Initialize Node_Join Backup_BeginRestore Backup_ContinueRestore
         Restore_BeginIsolated Restore_GetReport Restore_TakeOver ScheduledBackup_RestoreUpload""",
     ),
+    **untimed("reads one object, as its Get does; configuration.py", "Configuration_Compare"),
     **untimed(
         "changes the nodes, not the company; store.py and handover.py",
         """Node_Remove Node_TakeOver Node_Order Group_Create Group_Change Group_Remove
@@ -165,6 +166,7 @@ UNTIMED = {
         + """ CalendarServer_Test Calendar_GetUser Calendar_Refresh Ldap_Sync Ldap_CancelSync
         Ldap_GetSyncStatus Ldap_PreviewChange LdapAuthentication_Test Team_Unlink IlsCluster_Sync
         IlsCluster_Remove TelephonyCluster_Sync TelephonyCluster_ExportTokenKeys
+        TelephonyCluster_ExportRevocations
         PhonePresence_Readdress SharedFile_TestScanner Sso_ExportMetadata Sso_StartTest
         Sso_GetTest""",
     ),

@@ -8,6 +8,7 @@
 
 #include "base/util/cleanup.h"
 #include "presenced/admin/v1/admin.rpc.h"
+#include "presenced/admin/v1/configuration.rpc.h"
 #include "presenced/admin/v1/object.pb-c.h"
 #include "proto/config/setting_history.h"
 #include "proto/rpc/object/object_rules.h"
@@ -225,6 +226,47 @@ static void cli_change_add_values(struct cli_change *c, struct strbuf *out, cons
         strbuf_add_text(out, "(none)");
 }
 
+static void *cli_change_request(struct cli_change *c, const struct object_kind *kind,
+                                char *name, void *object, char **fields, size_t count)
+{
+    void *request = rpc_message_new(c->arena, kind->request);
+    *object_value_name(request) = name;
+    memcpy(object_value_at(request, "object"), &object, sizeof(object));
+    *(char ***)object_value_at(request, "fields") = fields;
+    *object_value_count_at(request, "fields") = count;
+    return request;
+}
+
+/* Gives the stored spelling to the wanted values that the node would store like that, such as a
+ * user ID for an address. Without an answer they stay different. */
+static void cli_change_respell(struct cli_change *c, const struct cli_change_object *o)
+{
+    CLEANUP(cli_client_reply_done) struct cli_reply reply = {0};
+    CLEANUP(strbuf_done) struct strbuf packed = {0};
+    Admin__CompareObjectRequest request = ADMIN__COMPARE_OBJECT_REQUEST__INIT;
+    void *values = rpc_message_new(c->arena, o->kind->type);
+    char **fields = arena_zeroed(c->arena, (o->count + 1) * sizeof(char *));
+    size_t count = 0;
+    for (size_t i = 0; i < o->count; i++)
+        if (!(object_kind_field(o->kind, span_text(o->fields[i]))->flags &
+              (CLI_CHANGE_SECRETS | OBJECT_INPUT_ONLY)) &&
+            !object_value_equal(o->wanted, o->now, o->fields[i]))
+            object_value_copy(values, o->wanted, fields[count++] = o->fields[i]);
+    if (count == 0)
+        return;
+    rpc_message_pack(
+        cli_change_request(c, o->kind, *object_value_name(o->now), values, fields, count),
+        &packed);
+    request.service = UNCONST(o->kind->service);
+    request.update = (ProtobufCBinaryData){packed.size, (uint8_t *)packed.data};
+    const Admin__ObjectComparison *answer =
+        CLI_TRY(c->command->client, ConfigurationService_Compare, &request, &reply);
+    for (size_t i = 0; answer && i < answer->n_equal_fields; i++)
+        for (size_t k = 0; k < count; k++)
+            if (strcmp(answer->equal_fields[i], fields[k]) == 0)
+                object_value_copy(o->wanted, o->now, fields[k]);
+}
+
 /* Collects the fields that differ. Fields that the server never returns are sent only at
  * creation. */
 static void cli_change_compare(struct cli_change *c, struct cli_change_object *o)
@@ -340,6 +382,8 @@ static bool cli_change_build(struct cli_change *c, const struct config_file_item
         object_value_copy(o->wanted, item->object, o->fields[o->count++] = item->fields[i]);
     if (!cli_change_add_references(c, item, o, false))
         return false;
+    if (o->now)
+        cli_change_respell(c, o);
     if (!cli_change_add_secrets(c, item, o))
         return false;
     return object_rules_check(kind, o->wanted, c->arena, &error) ||
@@ -350,7 +394,6 @@ static bool cli_change_send(struct cli_change *c, const struct config_file_item 
                             struct cli_change_object *o)
 {
     const struct object_kind *kind = item->kind;
-    void *request = rpc_message_new(c->arena, kind->request);
     if (!cli_change_build(c, item, o))
         return false;
     if (o->now)
@@ -359,12 +402,9 @@ static bool cli_change_send(struct cli_change *c, const struct config_file_item 
         return true;
     if (o->count == 0) /* the defaults need `fields` */
         o->fields[o->count++] = UNCONST("name");
-    *object_value_name(request) = item->name;
     /* No version check: background work changes some objects. */
     *object_value_version(o->wanted) = 0;
-    memcpy(object_value_at(request, "object"), &o->wanted, sizeof(o->wanted));
-    *(char ***)object_value_at(request, "fields") = o->fields;
-    *object_value_count_at(request, "fields") = o->count;
+    void *request = cli_change_request(c, kind, item->name, o->wanted, o->fields, o->count);
     if (c->is_dry)
         cli_loss_add_change(&c->loss, kind, request, !o->now);
     /* A singleton has no Create, and a dry run before `cluster init` has not read it. */

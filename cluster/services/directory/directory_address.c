@@ -7,6 +7,7 @@
 #include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/core/services_module.h"
 #include "cluster/services/directory/directory_domain.h"
+#include "cluster/services/directory/directory_name.h"
 #include "cluster/services/directory/phone_credential.h"
 #include "proto/auth/address.h"
 #include "proto/rpc/object/kinds_ldap.h"
@@ -112,9 +113,11 @@ static char *rename_new_id(struct object_edit *edit)
     struct directory_user_holders holders;
 
     const bool is_free =
-        directory_user_holders(edit->view, local, edit->arena, &holders) == 0 &&
-        (holders.count == 0 ||
-         strcmp(holders.at[0].address, ((const Admin__EndUser *)edit->former)->address) == 0);
+        edit->preview ? directory_name_is_free_for(edit, local)
+                      : directory_user_holders(edit->view, local, edit->arena, &holders) == 0 &&
+                            (holders.count == 0 ||
+                             strcmp(holders.at[0].address,
+                                    ((const Admin__EndUser *)edit->former)->address) == 0);
     return is_free && span_index(local, '\\') == local.size ? arena_text(edit->arena, local)
                                                             : user->address;
 }

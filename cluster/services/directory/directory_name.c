@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/services/directory/directory_name.h"
 
+#include <stdlib.h>
 #include <strings.h>
 
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/hashmap.h"
+#include "base/util/mem.h"
 #include "base/util/utf8.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/directory/directory_domain.h"
@@ -41,17 +43,116 @@ static bool name_is_kept(const struct object_edit *edit, size_t n)
     return former && strcasecmp(former, name_at(edit->object, n)) == 0;
 }
 
+/* A name in the form of a prepared address, so that the applier can compare it with accounts.
+ */
+static const char *name_key(const char *name, const char *domain, struct arena *arena)
+{
+    CLEANUP(strbuf_done) struct strbuf whole = {0};
+    const char *key = NULL;
+
+    strbuf_add_text(&whole, name);
+    if (!strchr(name, '@'))
+        strbuf_printf(&whole, "@%s", domain ? domain : "");
+    key = directory_user_fold_address(strbuf_span(&whole), arena);
+    return key ? key : object_rules_fold(span_text(name), arena);
+}
+
+/* ---- The renames of a dry run ----------------------------------------------------------- */
+
+struct name_renamed {
+    struct directory_name_renamed user;
+    const char *keys[NAME_FIELDS]; /* of its present names, or NULL */
+};
+
+struct directory_name_preview {
+    struct arena arena;
+    struct hashmap by_stored, by_key; /* of struct name_renamed */
+};
+
+struct directory_name_preview *directory_name_preview_new(void)
+{
+    return mem_zeroed(1, sizeof(struct directory_name_preview));
+}
+
+void directory_name_preview_free(struct directory_name_preview *preview)
+{
+    if (!preview)
+        return;
+    hashmap_done(&preview->by_stored);
+    hashmap_done(&preview->by_key);
+    arena_done(&preview->arena);
+    free(preview);
+}
+
+void directory_name_preview_add(struct directory_name_preview *preview,
+                                const struct statedb_view *view,
+                                struct directory_name_renamed renamed,
+                                const Admin__EndUser *user)
+{
+    CLEANUP(arena_done) struct arena scratch = {0};
+    struct arena *arena = &preview->arena;
+    const char *domain = directory_domain_default(view, &scratch);
+    struct name_renamed *now = arena_zeroed(arena, sizeof(*now));
+    const struct name_renamed *former =
+        hashmap_set(&preview->by_stored, span_text(renamed.stored), now);
+
+    now->user.stored = arena_text(arena, span_text(renamed.stored));
+    now->user.address = arena_text(arena, span_text(renamed.address));
+    now->user.id = renamed.id ? arena_text(arena, span_text(renamed.id)) : NULL;
+    for (size_t n = 0; former && n < NAME_FIELDS; n++)
+        if (former->keys[n])
+            (void)hashmap_remove(&preview->by_key, span_text(former->keys[n]));
+    for (size_t n = 0; n < NAME_FIELDS; n++) {
+        const char *name = name_at(user, n);
+        if (!name)
+            continue;
+        now->keys[n] = arena_text(arena, span_text(name_key(name, domain, &scratch)));
+        (void)hashmap_set(&preview->by_key, span_text(now->keys[n]), now);
+    }
+}
+
+const struct directory_name_renamed *
+directory_name_preview_find(const struct directory_name_preview *preview,
+                            const struct statedb_view *view, const char *name)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+
+    if (!preview)
+        return NULL;
+    const char *key = name_key(name, directory_domain_default(view, &arena), &arena);
+    const struct name_renamed *found = hashmap_find(&preview->by_key, span_text(key));
+    return found ? &found->user : NULL;
+}
+
+const struct directory_name_renamed *
+directory_name_preview_of(const struct directory_name_preview *preview, const char *stored)
+{
+    const struct name_renamed *found =
+        preview ? hashmap_find(&preview->by_stored, span_text(stored)) : NULL;
+    return found ? &found->user : NULL;
+}
+
+/* ---- Checking and claiming -------------------------------------------------------------- */
+
 /* Finds another account than `address` that has the name. Returns 1, 0 or a store error. */
-static int name_find_other(const struct statedb_view *view, struct span name,
+static int name_find_other(const struct statedb_view *view,
+                           const struct directory_name_preview *preview, struct span name,
                            const char *address, struct arena *arena,
                            struct directory_user_holder *ret_other)
 {
     struct directory_user_holders holders;
-    const int rc = directory_user_holders(view, name, arena, &holders);
+    const struct directory_name_renamed *renamed =
+        directory_name_preview_find(preview, view, arena_text(arena, name));
 
+    if (renamed && (!address || strcmp(renamed->stored, address) != 0)) {
+        *ret_other = (struct directory_user_holder){renamed->address, "name", "name", 0};
+        return 1;
+    }
+    const int rc = directory_user_holders(view, name, arena, &holders);
     for (size_t i = 0; rc == 0 && i < holders.count; i++) {
         *ret_other = holders.at[i];
-        if (!address || strcmp(ret_other->address, address) != 0)
+        if ((!address || strcmp(ret_other->address, address) != 0) &&
+            !directory_name_preview_of(preview, ret_other->address))
             return 1;
     }
     return rc;
@@ -59,7 +160,8 @@ static int name_find_other(const struct statedb_view *view, struct span name,
 
 /* The same for both spellings of a name, since the holders of NAME@DEFAULT-DOMAIN include those
  * of NAME. */
-static int name_find_rival(const struct statedb_view *view, struct span name,
+static int name_find_rival(const struct statedb_view *view,
+                           const struct directory_name_preview *preview, struct span name,
                            const char *address, struct arena *arena,
                            struct directory_user_holder *ret_other)
 {
@@ -69,15 +171,16 @@ static int name_find_rival(const struct statedb_view *view, struct span name,
     strbuf_add(&whole, name);
     if (domain && span_index(name, '@') == name.size)
         strbuf_printf(&whole, "@%s", domain);
-    return name_find_other(view, strbuf_span(&whole), address, arena, ret_other);
+    return name_find_other(view, preview, strbuf_span(&whole), address, arena, ret_other);
 }
 
-static bool name_is_free_as(const struct statedb_view *view, const char *title,
+static bool name_is_free_as(const struct statedb_view *view,
+                            const struct directory_name_preview *preview, const char *title,
                             struct span name, const char *address, struct object_error *error)
 {
     CLEANUP(arena_done) struct arena arena = {0};
     struct directory_user_holder other = {0};
-    const int rc = name_find_rival(view, name, address, &arena, &other);
+    const int rc = name_find_rival(view, preview, name, address, &arena, &other);
 
     if (rc < 0)
         return object_value_fail(error, rpc_status_of_err(rc), NULL,
@@ -91,35 +194,33 @@ static bool name_is_free_as(const struct statedb_view *view, const char *title,
 bool directory_name_is_free(const struct statedb_view *view, struct span name,
                             const char *address, struct object_error *ret_error)
 {
-    return name_is_free_as(view, "name", name, address, ret_error);
+    return name_is_free_as(view, NULL, "name", name, address, ret_error);
+}
+
+bool directory_name_is_free_for(const struct object_edit *edit, struct span name)
+{
+    const Admin__EndUser *former = edit->former;
+    struct object_error error;
+
+    return name_is_free_as(edit->view, edit->preview, "name", name,
+                           former ? former->address : NULL, &error);
 }
 
 bool directory_name_check(struct object_edit *edit)
 {
     const Admin__EndUser *former = edit->former;
+    /* A user whom a dry run has renamed may have lost a stored name to another. */
+    const bool is_stored =
+        !former || !directory_name_preview_of(edit->preview, former->address);
 
     for (size_t n = 0; n < NAME_FIELDS; n++) {
         const char *name = name_at(edit->object, n);
-        if (name && !name_is_kept(edit, n) &&
-            !name_is_free_as(edit->view, name_fields[n].title, span_text(name),
+        if (name && !(is_stored && name_is_kept(edit, n)) &&
+            !name_is_free_as(edit->view, edit->preview, name_fields[n].title, span_text(name),
                              former ? former->address : NULL, &edit->error))
             return false;
     }
     return true;
-}
-
-/* A name in the form of a prepared address, so that the applier can compare it with accounts.
- */
-static const char *name_key(const char *name, const char *domain, struct arena *arena)
-{
-    CLEANUP(strbuf_done) struct strbuf whole = {0};
-    const char *key = NULL;
-
-    strbuf_add_text(&whole, name);
-    if (!strchr(name, '@'))
-        strbuf_printf(&whole, "@%s", domain ? domain : "");
-    key = directory_user_fold_address(strbuf_span(&whole), arena);
-    return key ? key : object_rules_fold(span_text(name), arena);
 }
 
 static bool name_is_claimed_by(const struct statedb_view *view, const char *key,
@@ -173,7 +274,8 @@ static bool name_report_user(struct name_walk *walk, const Admin__EndUser *user)
         const char *name = name_at(user, n);
         if (!name || (n > 1 && strcmp(name, user->address) == 0))
             continue;
-        walk->rc = name_find_rival(walk->view, span_text(name), user->address, &arena, &other);
+        walk->rc =
+            name_find_rival(walk->view, NULL, span_text(name), user->address, &arena, &other);
         if (walk->rc != 1)
             continue;
         const char *key = name_key(name, directory_domain_default(walk->view, &arena), &arena);

@@ -20,6 +20,33 @@ bool directory_name_is_free(const struct statedb_view *view, struct span name,
 /* For the stage hook: whether all names that the edit gives to the user are free. */
 bool directory_name_check(struct object_edit *edit);
 
+/* The same for one name. */
+bool directory_name_is_free_for(const struct object_edit *edit, struct span name);
+
+/* The renames that a dry run has accepted. An edit with a preview is checked as if they were
+ * stored. */
+struct directory_name_preview *directory_name_preview_new(void);
+void directory_name_preview_free(struct directory_name_preview *preview);
+
+struct directory_name_renamed {
+    const char *stored; /* the address in the store */
+    const char *address;
+    const char *id; /* the user ID, if a row has set one; or NULL */
+};
+
+/* Records all names of the user. The texts are copied. */
+void directory_name_preview_add(struct directory_name_preview *preview,
+                                const struct statedb_view *view,
+                                struct directory_name_renamed renamed,
+                                const Admin__EndUser *user);
+
+/* The renamed user who now has a name, or whose stored address this is; or NULL. */
+const struct directory_name_renamed *
+directory_name_preview_find(const struct directory_name_preview *preview,
+                            const struct statedb_view *view, const char *name);
+const struct directory_name_renamed *
+directory_name_preview_of(const struct directory_name_preview *preview, const char *stored);
+
 /* For the stage hook: adds the user's claims to edit->op. */
 void directory_name_claim(struct object_edit *edit);
 

@@ -175,6 +175,7 @@ static Store__ObjectOp *job_stage_edit(struct job_run *run, struct job_item item
     edit.arena = &run->scratch;
     edit.batch = run->job->dry_run ? &discarded : &run->batch;
     edit.role = RPC_ROLE_ADMIN;
+    edit.preview = run->preview;
     edit.is_sync = strcmp(run->job->type, "ldap-sync") == 0;
     edit.is_undo = strcmp(run->job->type, JOB_RUN_UNDO_TYPE) == 0;
     const size_t position = run->batch.count;

@@ -15,6 +15,7 @@
 #include "cluster/services/jobs/job_journal.h"
 #include "cluster/services/jobs/job_store.h"
 
+struct directory_name_preview;
 struct services_context;
 struct job_run;
 struct password_hash;
@@ -57,6 +58,7 @@ struct job_run {
     struct arena scratch;       /* reset for each step */
     struct object_batch batch;  /* of this step */
     struct job_journal journal; /* likewise, in `scratch`; edits add their own entries */
+    const struct directory_name_preview *preview; /* for the edits; the job type may set it */
 
     /* Private. */
     const struct job_type *type;

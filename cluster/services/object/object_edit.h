@@ -13,6 +13,7 @@
 #include "cluster/services/object/object_store.h"
 #include "proto/rpc/rpc_effect.h"
 
+struct directory_name_preview;
 struct services_context;
 struct password_hash;
 struct node_config;
@@ -30,6 +31,7 @@ struct object_edit {
     const struct node_config *node;       /* for a change through the API; else NULL */
     bool is_sync;                         /* an LDAP sync or SCIM makes the change */
     bool is_undo; /* the fields are former values, so a rename changes no others */
+    const struct directory_name_preview *preview; /* a dry run's earlier renames; or NULL */
 
     /* Results. */
     Store__ObjectOp *op;        /* the operation on the object itself */

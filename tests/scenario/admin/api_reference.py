@@ -23,6 +23,7 @@ ROLES = ("anyone", "sender", "presence", "viewer", "auditor", "compliance", "hel
 VALUES = {
     "isOff": True,
     "isDisabled": False,
+    "Configuration_Compare.update": "AAAA",
     "Setting_Set.value": "",
     "address": NOBODY,
     "addresses": [NOBODY],
@@ -116,6 +117,7 @@ UNREACHED = {
     "Backup_BeginRestore": "does not match the backup's manifest",
     "Backup_ContinueRestore": "call BeginRestore first",
     "Compliance_ReadExport": "no such export",
+    "Configuration_Compare": "the update is malformed",
     "IdentityProvider_Create": "either metadata (SAML) or issuer",
     "PartialRestore_Begin": "the backup is damaged or incomplete",
     "Peer_GetMovePreview": "there is no peer",

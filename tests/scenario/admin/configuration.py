@@ -239,6 +239,23 @@ def an_export_restores_what_was_changed():
 
 
 @case
+def another_spelling_of_a_value_is_no_difference():
+    node = server()
+    node.add_users("ann", "ben")
+    text = "webhook: [{{name: builds, user: {}, per_minute: {}}}]"
+    config(node, "apply", text.format("ann", 10))
+    expect("0 changes" in config(node, "diff", text.format("ann", 10)))
+    shown = config(node, "diff", text.format("ann", 20), code=4)
+    expect("per_minute: 10 -> 20" in shown and "user:" not in shown, shown)
+    for other in ("ben", "nobody"):
+        shown = config(node, "diff", text.format(other, 10), code=4)
+        expect(f"user: ann@{DOMAIN} -> {other}" in shown, shown)
+    config(node, "apply", text.format("ben", 10))
+    expect(f"ben@{DOMAIN}" in node.ctl("webhook", "show", "builds").stdout)
+    node.ctl("webhook", "remove", "builds", "--yes")
+
+
+@case
 def a_terminal_is_asked_before_a_removal():
     node = server()
     node.ctl("oauthclient", "add", "app", "--redirect-uri", "https://localhost/")

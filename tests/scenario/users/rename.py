@@ -281,6 +281,8 @@ def a_file_renames_many():
     )
     job = document(node(), "bulk", "rename", "-", "--dry-run", stdin=table)
     expect(f"address={bare(two + 'x')}" in report(job, "update")[2], job)
+    expect(f"address={bare(two)}" in report(job, "update")[3], job)
+    expect("belongs to" in report(ended(job, updated=2, failed=3))[5], job)
     expect(can_sign_in(node(), two, PASSWORD.format(two)), "the dry run renamed")
     job = ended(document(node(), "bulk", "rename", "-", stdin=table), updated=2, failed=3)
     errors = report(job)
@@ -288,6 +290,18 @@ def a_file_renames_many():
     ended(document(node(), "bulk", "rename", "-", stdin=table), unchanged=2, failed=3)
     for name, first in ((two, one), (two + "x", two), (three, three)):
         expect(can_sign_in(node(), name, PASSWORD.format(first)), name, "is not", first)
+
+
+@case
+def a_dry_run_follows_its_own_renames():
+    one, two = hire("one", "two")
+    spare = one + "s"
+    rows = ((one, spare), (one, spare), (one, one + "y"), (two, one), (spare, two), (spare, one))
+    table = "".join(f"{name},{address}\n" for name, address in rows)
+    for options in (["--dry-run"], []):
+        job = document(node(), "bulk", "rename", "-", *options, stdin=table)
+        expect(set(report(ended(job, updated=3, unchanged=1, failed=2))) == {3, 6}, job)
+    expect(can_sign_in(node(), two, PASSWORD.format(one)), "they have not swapped")
 
 
 @case
