@@ -223,7 +223,7 @@ def nor_do_those_from_a_peer_of_the_previous_release():
             room = occupant.create(bank.trader, "Trader", persistentroom="1")
             wait_drained(east())
             occupant.entered(remote, room, "Remote")
-            expect_nothing_repeated(bank, remote, room, ("forbidden", None))
+            expect_nothing_repeated(bank, remote, room, ("forbidden", ""))
         east().ctl("peer", "remove", "old", "--yes")
 
 
