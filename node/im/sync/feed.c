@@ -291,26 +291,23 @@ static void feed_team_rooms(struct im_worker *w, uint64_t index, const Store__Fe
 {
     CLEANUP(strbuf_done) struct strbuf users = {0};
     struct feed_membership m = {w, index, row, SPAN_NONE};
-    void *value = NULL;
 
     for (size_t i = 0; i < row->n_added + row->n_removed; i++) {
         m.user = span_text(i < row->n_added ? row->added[i] : row->removed[i - row->n_added]);
         if (user_find(w, m.user) || remote_peer_lists_rooms(w, m.user))
             feed_notify_of_team(&m);
     }
-    /* A notification may end a session, and so change the table. */
-    for (size_t at = 0; !m.user.size && hashmap_next(&w->users, &at, NULL, &value);)
-        if (((const struct user *)value)->sessions)
-            strbuf_printf(&users, "%s%c", ((const struct user *)value)->name, '\0');
-    if (!m.user.size && hashmap_count(&w->peers) > 0)
-        READ_EACH (read_team_users, it, im_view(w->im), row->contact, SPAN_NONE, NULL)
-            if (remote_peer_lists_rooms(w, it.user))
-                strbuf_printf(&users, "%.*s%c", SPAN_ARG(it.user), '\0');
+    if (m.user.size)
+        return;
+    /* A notification may end a session, so the users are chosen first. */
+    READ_EACH (read_team_users, it, im_view(w->im), row->contact, SPAN_NONE, NULL) {
+        const struct user *u = user_find(w, it.user);
+        if ((u && u->sessions) || remote_peer_lists_rooms(w, it.user))
+            strbuf_printf(&users, "%.*s%c", SPAN_ARG(it.user), '\0');
+    }
     for (size_t at = 0; at < users.size; at += m.user.size + 1) {
         m.user = span_text(users.data + at);
-        READ_EACH (read_team_of, it, im_view(w->im), m.user, NULL)
-            if (span_is(it.team, row->contact))
-                feed_notify_of_team(&m);
+        feed_notify_of_team(&m);
     }
 }
 
