@@ -110,14 +110,8 @@ static char *rename_new_id(struct object_edit *edit)
 {
     const Admin__EndUser *user = edit->object;
     const struct span local = directory_user_local_part(span_text(user->address));
-    struct directory_user_holders holders;
+    const bool is_free = directory_name_is_free_for(edit, local);
 
-    const bool is_free =
-        edit->preview ? directory_name_is_free_for(edit, local)
-                      : directory_user_holders(edit->view, local, edit->arena, &holders) == 0 &&
-                            (holders.count == 0 ||
-                             strcmp(holders.at[0].address,
-                                    ((const Admin__EndUser *)edit->former)->address) == 0);
     return is_free && span_index(local, '\\') == local.size ? arena_text(edit->arena, local)
                                                             : user->address;
 }

@@ -62,6 +62,7 @@ static const char *name_key(const char *name, const char *domain, struct arena *
 struct name_renamed {
     struct directory_name_renamed user;
     const char *keys[NAME_FIELDS]; /* of its present names, or NULL */
+    bool has_bare_id;
 };
 
 struct directory_name_preview {
@@ -99,6 +100,7 @@ void directory_name_preview_add(struct directory_name_preview *preview,
     now->user.stored = arena_text(arena, span_text(renamed.stored));
     now->user.address = arena_text(arena, span_text(renamed.address));
     now->user.id = renamed.id ? arena_text(arena, span_text(renamed.id)) : NULL;
+    now->has_bare_id = user->name[0] && !strchr(user->name, '@');
     for (size_t n = 0; former && n < NAME_FIELDS; n++)
         if (former->keys[n])
             (void)hashmap_remove(&preview->by_key, span_text(former->keys[n]));
@@ -121,7 +123,12 @@ directory_name_preview_find(const struct directory_name_preview *preview,
         return NULL;
     const char *key = name_key(name, directory_domain_default(view, &arena), &arena);
     const struct name_renamed *found = hashmap_find(&preview->by_key, span_text(key));
-    return found ? &found->user : NULL;
+    if (!found)
+        return NULL;
+    /* As in the store, a name without a domain is a user ID or part of an address. */
+    const bool is_named = strchr(name, '@') || strcmp(key, found->user.address) == 0 ||
+                          (found->has_bare_id && strcmp(key, found->keys[0]) == 0);
+    return is_named ? &found->user : NULL;
 }
 
 const struct directory_name_renamed *

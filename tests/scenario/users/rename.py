@@ -305,6 +305,21 @@ def a_dry_run_follows_its_own_renames():
 
 
 @case
+def a_dry_run_and_the_run_agree_about_mail_addresses():
+    one, two = hire("one", "two")
+    mail = two + "m"
+    node().ctl("domain", "add", "mail.test")
+    node().ctl("user", "update", two, "--mail", bare(mail))
+    rows = ((one, f"{mail}@mail.test"), (two, two + "x"), (mail, two + "y"))
+    table = "".join(f"{name},{address}\n" for name, address in rows)
+    for options in (["--dry-run"], []):
+        job = document(node(), "bulk", "rename", "-", *options, stdin=table)
+        expect(report(ended(job, updated=2, failed=1)) == {3: f"there is no user {mail}"}, job)
+    entry = document(node(), "user", "show", "--entry", f"{mail}@mail.test")
+    expect(entry["name"] == f"{mail}@mail.test", entry)
+
+
+@case
 def a_change_of_scheme_converts_users():
     node().ctl("domain", "add", "corp.test")
     node().ctl("user", "add", "ylim", "--directory-uri", "Yuna.Lim@corp.test", "--department", "x")
