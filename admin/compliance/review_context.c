@@ -18,15 +18,20 @@
 
 enum {
     CONTEXT_SIDE_MAX = 10,     /* messages that are shown before, and after */
-    CONTEXT_SEARCH_MAX = 2000, /* messages that are searched in each direction */
+    CONTEXT_SEARCH_MAX = 2000, /* messages that are searched around a flag */
     CONTEXT_VERSIONS_MAX = 100,
 };
+
+/* For the versions. A lower limit would also count the rows that the index does not cover yet.
+ */
+static const uint32_t context_all_rows = UINT32_MAX - 1;
 
 /* A walk over the conversation, away from a log index. */
 struct context_walk {
     const struct review_context *of;
-    struct span id;  /* that is searched for */
-    uint64_t *found; /* CONTEXT_VERSIONS_MAX log indexes */
+    struct span sender; /* its present bare address, as in the archive's rows */
+    struct span id;     /* that is searched for */
+    uint64_t *found;    /* CONTEXT_VERSIONS_MAX log indexes */
     recorded_message **shown;
     size_t count;
 };
@@ -54,6 +59,7 @@ static int context_walk(struct context_walk *w, struct read_archive_query query,
     bool is_complete = false;
     int rc = 0;
 
+    w->sender = from;
     query.omits_notices = true;
     for (size_t i = 0; rc == 0 && w->count == 0 && i < row->n_owners; i++) {
         const struct span owner = is_private ? from : context_now(w->of, row->owners[i]);
@@ -67,9 +73,7 @@ static int context_walk(struct context_walk *w, struct read_archive_query query,
 
 static bool context_is_of_sender(const struct context_walk *w, const Store__MessageRow *m)
 {
-    const struct span from = span_text(w->of->row->from);
-
-    return span_equal(address_bare_of(span_text(m->from)), address_bare_of(from));
+    return span_equal(address_bare_of(span_text(m->from)), w->sender);
 }
 
 static bool context_find_id(const struct read_archive_row *row, void *arg)
@@ -203,7 +207,7 @@ int review_context_removal(const struct review_context *c, Store__ReviewRemoval 
         rc = context_walk(&original,
                           (struct read_archive_query){.before = index,
                                                       .narrow = &named,
-                                                      .max = CONTEXT_SEARCH_MAX,
+                                                      .max = context_all_rows,
                                                       .is_backwards = true},
                           context_find_id);
     size_t count = original.count;
@@ -215,9 +219,8 @@ int review_context_removal(const struct review_context *c, Store__ReviewRemoval 
     index_terms_offer_referred(&referring, later.id);
     if (rc == 0 && index && later.id.size > 0)
         rc = context_walk(&later,
-                          (struct read_archive_query){.after = found[0],
-                                                      .narrow = &referring,
-                                                      .max = CONTEXT_SEARCH_MAX},
+                          (struct read_archive_query){
+                              .after = found[0], .narrow = &referring, .max = context_all_rows},
                           context_find_corrections);
     store__review_removal__init(ret_removal);
     ret_removal->messages = found;

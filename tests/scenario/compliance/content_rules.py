@@ -360,6 +360,36 @@ def a_removal_takes_all_versions_for_everybody():
 
 
 @case
+def a_removal_finds_distant_versions_of_a_renamed_sender():
+    """The removal follows a restart, so the index may not cover the archive yet."""
+    with contextlib.closing(Server(settings={"xmpp.rate": "1GiB", "xmpp.burst": "1GiB"})) as node:
+        desk = Desk(node.start())
+        ann, ben, room = desk.ann, desk.ben, desk.room()
+
+        def fill(mark):
+            for part in range(11):
+                for count in range(200):
+                    chat(ann, ben.bare, f"<body>{mark} {part} {count}</body>")
+                ben.wait_message(f"{mark} {part} 199")
+
+        number, _ = desk.says("draft one")
+        fill("before")
+        desk.says(f"{desk.odd} draft two", extra=correction(number))
+        fill("after")
+        desk.says("draft three", extra=correction(number))
+        number = chat(ann, room, "<body>draft four</body>", "groupchat")
+        chat(ann, room, f"<body>{desk.odd} draft five</body>{correction(number)}", "groupchat")
+        reviews = [desk.review_of(text) for text in ("draft two", "draft five")]
+        node.ctl("user", "rename", ann.name, "zoe", "--yes")
+        node.stop()
+        node.start()
+        for review in reviews:
+            node.ctl("review", "remove", review["id"], "no", "--yes")
+        left = node.ctl("archive", "export", "-", "zoe", ben.name, room).stdout
+        expect("after 10 199" in left and "draft " not in left, left.count("draft "))
+
+
+@case
 def evidence_outlasts_its_sender_but_not_erasure_or_expiry():
     with contextlib.closing(Server(passes_time=True)) as node:
         desk = Desk(node.start())
