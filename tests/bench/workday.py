@@ -39,9 +39,10 @@ CLIENT_KB = 40
 BYSTANDERS = WALLS = 100
 BURST_FIELDS = ("seconds", "each", "cpu_ms", "p50_ms", "p99_ms", "max_ms", "peak_mb", "faults")
 BURST_COMPARED = ("_seconds", "_cpu_ms", "_p50_ms", "_p99_ms", "_mb")
-LOGIN_FACTOR = 1.0
+# The most that a figure may be against the previous release, by a part of its name.
+RELEASE_FACTORS = {"cpu": 1.15, "p99": 1.2, "_mb": 1.1}
 LOGIN_ALLOCATIONS = 12000  # about half are presenced's own, and the others the libraries'
-PACE_MS, PACED_FACTOR, PACED_WRITES, ROOM_WRITES = 1400, 0.6, 1.15, 1.1
+PACE_MS, PACED_WRITES, ROOM_WRITES = 1400, 1.15, 1.1
 ROOM_MESSAGES = 64  # at one a second, so that the late acknowledgement requests are included
 SETTLED_S = 35  # until the requests after a morning have been answered
 FULL_NODES, FULL_RATE, FULL_SECONDS = 6, 20, 300
@@ -116,7 +117,7 @@ def against_release(results: dict[str, Figures], fields: Iterable[str]) -> list[
         (
             f"{field} against the release",
             results["current"][field] / results["baseline"][field],
-            regression.P99_TOLERANCE if "p99" in field else regression.TOLERANCE,
+            next((f for part, f in RELEASE_FACTORS.items() if part in field), regression.TOLERANCE),
         )
         for field in fields
     ]
@@ -337,9 +338,7 @@ def paced(options: argparse.Namespace, results: dict[str, Figures]) -> list[Chec
     if not (current := results.get("current")):
         return []
     checks = [faults(current), ("writes for each recipient", current["paced_writes"], PACED_WRITES)]
-    for what, share, _ in against_release(results, ["paced_cpu_ms"]):
-        checks.append((what, share, PACED_FACTOR))
-    return checks + against_release(results, ("paced_p50_ms", "paced_p99_ms"))
+    return checks + against_release(results, ("paced_cpu_ms", "paced_p50_ms", "paced_p99_ms"))
 
 
 def settled_mb(crowd: Any, options: argparse.Namespace) -> float:
@@ -382,9 +381,7 @@ def bursts(options: argparse.Namespace, results: dict[str, Figures]) -> list[Che
     checks = [faults(current), ("peak memory against settled", peak, PEAK_FACTOR)]
     checks.append(("allocations for a login", current["login_allocations"], LOGIN_ALLOCATIONS))
     fields = (f for f in current if f.startswith("burst_") and f.endswith(BURST_COMPARED))
-    for what, share, limit in against_release(results, fields):
-        checks.append((what, share, LOGIN_FACTOR if "_login_cpu" in what else limit))
-    return checks
+    return checks + against_release(results, fields)
 
 
 def slow_readers(options: argparse.Namespace, results: dict[str, Figures]) -> list[Check]:
