@@ -13,7 +13,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 import grpc
 import requests
-from cases import case, expect
+from cases import case, expect, wait_for
 from google.protobuf import descriptor_pb2, descriptor_pool, json_format, message_factory
 from server import DOMAIN, ROOT, Server, make_certificate
 
@@ -240,6 +240,7 @@ def replies_can_be_written_back():
     node().ctl("team", "join", "crew", "olga")
     node().ctl("group", "add", "pair", node().name, "--ha", "off")
     node().ctl("webhook", "add", "CI", "--room", "ops")
+    wait_for("the node's state", lambda: "Not Enabled" in call("GET", "/v1/groups").text)
     for path, read in (
         ("/v1/rooms/ops", None),
         (f"/v1/rooms/ops@conference.{DOMAIN}", None),

@@ -77,7 +77,7 @@ static bool match_offer_remote(size_t clause, const char *term,
                                const struct term_segment_user *user, void *arg)
 {
     struct match_search *s = arg;
-    struct match_hit hit = {.address = user->address, .term = "", .rank = 2 * clause + 1};
+    struct match_hit hit = {.address = user->address, .term = "", .rank = (2 * clause) + 1};
 
     while (s->peers && hit.peer < s->peers->n_ids && s->peers->ids[hit.peer] != user->peer)
         hit.peer++;
@@ -327,7 +327,7 @@ void directory_match_run(struct directory_table *table, const struct statedb_vie
         hashmap_count(&table->records) + directory_remote_count(&table->remote);
     if (query->start < user_count)
         s.wanted = query->start + MIN(query->max, user_count - query->start);
-    s.capacity = 2 * s.wanted + 1;
+    s.capacity = (2 * s.wanted) + 1;
     s.hits = mem_zeroed(s.capacity, sizeof(*s.hits));
     s.first_visit = table->last_visit + 1;
     table->last_visit += DIRECTORY_INDEX_CLAUSES_MAX;

@@ -378,10 +378,10 @@ def an_undo_applies_what_the_provider_has_said_meanwhile():
 @case
 def a_removed_member_stays_in_a_renamed_group_and_in_no_other():
     scim = source("renames")
-    ids = [scim.add_user(name) for name in ("nora", "otto", "pia")]
+    ids = [scim.add_user(name) for name in ("nora", "otto", "petra")]
     groups = [scim.add_group(f"Wing {n}", one) for n, one in enumerate(ids)]
     expect(scim.members_of(groups[0]) == {ids[0]})
-    for name in ("nora", "otto", "pia"):
+    for name in ("nora", "otto", "petra"):
         node().ctl("user", "remove", name, "--yes")
     scim.patch(f"Groups/{groups[0]}", ("replace", "displayName", "Annex"))
     heir = scim.add_group("Wing 0")

@@ -209,7 +209,7 @@ def a_token_follows_its_entry_and_opens_no_local_account():
     expect(attempt(get_tokens(s.t1, "imported")) == "not-authorized")
     login = page("maiden")["login"]
     expect(login["canLogIn"] and "t1" in login["text"] and "renamed" in login["text"], login)
-    with contextlib.closing(Server(pki=s.n1.pki)) as node:  # it has no directory
+    with contextlib.closing(Server(name="bare", pki=s.n1.pki)) as node:  # it has no directory
         node.start().add_users("sam", "imported")
         node.ctl("user", "role", "sam", "admin")
         add_telephony(node, s.t1)
