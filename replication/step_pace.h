@@ -8,7 +8,7 @@
 
 #include <stdint.h>
 
-enum { STEP_PACE_ROWS = 32, STEP_PACE_QUICK_MS = 25 };
+enum { STEP_PACE_ROWS = 8, STEP_PACE_QUICK_MS = 25 };
 
 /* 0: go on at once, without a timer, whose grain is longer than a step. */
 static inline uint64_t step_pace_pause_ms(uint64_t took_ms)

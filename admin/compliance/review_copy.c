@@ -22,7 +22,7 @@
 #include "replication/read/read_review.h"
 #include "replication/replica.h"
 
-enum { COPY_STEP_MS = 1000, COPY_STEP_ROWS = 200 };
+enum { COPY_STEP_MS = 1000, COPY_REST_MS = 60000, COPY_STEP_ROWS = 200 };
 
 struct copy_case {
     const struct statedb_view *view;
@@ -161,7 +161,8 @@ static void copy_sweep_step(struct wheel_timer *timer, void *arg)
     if (count == 0 && s->after == 0)
         services_watch_await(s->services, timer, CONFIG_WATCH_FOREVER);
     else
-        loop_timer_after(s->services->loop, timer, COPY_STEP_MS);
+        loop_timer_after(s->services->loop, timer,
+                         count == COPY_STEP_ROWS ? COPY_STEP_MS : COPY_REST_MS);
     s->after = count == COPY_STEP_ROWS ? s->after : 0;
     if (change.n_lapsed > 0)
         services_propose_silent(s->services,

@@ -3,8 +3,8 @@
  * a destroyed room and a message that no archive takes, but no erasure, purge or expiry. A hold
  * on a party keeps it.
  *
- * Readers ask each time. The module erases lapsed copies from the leader, and looks at all open
- * reviews within a minute. Threads: the admin loop. */
+ * Readers ask each time. The module erases lapsed copies from the leader, and rests for a
+ * minute after each pass over the open reviews. Threads: the admin loop. */
 #pragma once
 
 #include "cluster/services/core/services_module.h"
