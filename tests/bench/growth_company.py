@@ -29,14 +29,22 @@ from people import bare, sync
 from server import ADMIN_PORT, DOMAIN, PASSWORD, Server
 from sip import agent
 from telephony.provisioning import add_app_user, web_session
-from users.scim_client import Scim, new_token
+from users.scim_client import Scim
 from wire import Wire, signed_in
 
 ME, COLLEAGUE, TRADER = USERS[:3]
 MY_ROOM, WALLED_ROOM = f"mine@{occupant.SERVICE}", f"analysts@{occupant.SERVICE}"
 RARE_WORD, FLAGGED_WORD = "zeppelin", "tipoff"
 MESSAGES_EACH, LIMIT_S = 50, 3600
-USERS_FOR = {"session": 4, "room": 7, "review": 10, "team": 20, "guest": 40, "case": 100}
+USERS_FOR = {
+    "provisioned": 4,
+    "session": 4,
+    "room": 7,
+    "review": 10,
+    "team": 20,
+    "guest": 40,
+    "case": 100,
+}
 LIMITS = {
     "pws.callback_networks": "127.0.0.0/8",
     "xmpp.resume_window": "1h",
@@ -231,18 +239,25 @@ class Company:
         sync(wire)
         wire.cut()
 
+    def provision(self) -> None:
+        """A SCIM source sees only its own users, so it gets some."""
+        self.scim = Scim.added(self.node, "provider")
+        for n in self.count("provisioned"):
+            mail = [{"type": "work", "value": f"s{n}@mail.test"}]
+            name = {"familyName": f"Hire{n}x"}
+            self.scim.add_user(f"s{n}", externalId=f"s{n}", name=name, emails=mail)
+
     def open(self) -> None:
         """The sessions wait for their clients to resume, so they need no connection."""
         node = self.node
         with ThreadPoolExecutor(4) as pool:
             list(pool.map(self.leave_session, accounts.names(len(self.count("session")))))
+        self.provision()
         self.west = self.stack.enter_context(contextlib.closing(Server(name="west", pki=node.pki)))
         peer(node, self.west.start())
         wait_drained(node, LIMIT_S)
         add_app_user(node, "axl", "axl")
         add_app_user(node, "board", "presence-api")
-        node.ctl("scim", "add", "provider")
-        self.scim = Scim(node, new_token(node, "provider"))
         tokens.enable(node)
         self.call("Setting_Set", name=f"component.push.{DOMAIN}", value="x" * 32)
         self.call("Setting_Set", name="calls.secret", value="x" * 32)

@@ -18,13 +18,13 @@ from typing import ClassVar
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 import accounts
 import regression
+from cases import expect
 from growth import Result, is_met
 from growth_api import READS
 from growth_company import LIMITS, Company
 from history_search import settle
 from nodes import SETTINGS
 from server import ROOT
-from users.scim_client import Scim, new_token
 
 CALLS = ("Check_Run", "User_List", "User_List, by last login", "Session_List", "Room_List, by name")
 FILTER = "SCIM filter by family name"
@@ -39,15 +39,14 @@ class Directory(Company):
     def open(self) -> None:
         for name in accounts.names(len(self.count("session"))):
             self.leave_session(name)
-        self.node.ctl("scim", "add", "provider")
-        self.scim = Scim(self.node, new_token(self.node, "provider"))
+        self.provision()
 
     def ask(self) -> None:
         for name in CALLS:
             with self.timed(name):
                 self.call(name.partition(",")[0], **READS[name])
         with self.timed(FILTER):
-            self.scim.call("GET", "Users", filter='name.familyName eq "Last12x"')
+            expect(self.scim.find("Users", 'name.familyName eq "Hire12x"'), "no result")
 
 
 def main() -> int:

@@ -150,7 +150,7 @@ def use_uds(c: Company) -> None:
 
 
 def use_scim(c: Company) -> None:
-    scim = c.scim
+    scim, late = c.scim, len(c.count("provisioned")) - 20
     with c.timed("SCIM POST Users"):
         user = scim.add_user(c.fresh("scim"))
     with c.timed("SCIM POST Groups"):
@@ -158,18 +158,19 @@ def use_scim(c: Company) -> None:
     for name, path, parameters in (
         ("Users, one", f"Users/{user}", {}),
         ("Users, a page", "Users", {"count": 10}),
-        ("Users, a late page", "Users", {"count": 10, "startIndex": c.size - 20}),
-        ("Users, by userName", "Users", {"filter": 'userName eq "u12"'}),
-        ("Users, by externalId", "Users", {"filter": 'externalId eq "u12"'}),
-        ("Users, by mail", "Users", {"filter": 'emails.value eq "u12@mail.test"'}),
-        ("Users, by family name", "Users", {"filter": 'name.familyName eq "Last12x"'}),
-        ("Users, by its beginning", "Users", {"filter": 'name.familyName sw "Last12x"'}),
+        ("Users, a late page", "Users", {"count": 10, "startIndex": late}),
+        ("Users, by userName", "Users", {"filter": 'userName eq "s12"'}),
+        ("Users, by externalId", "Users", {"filter": 'externalId eq "s12"'}),
+        ("Users, by mail", "Users", {"filter": 'emails.value eq "s12@mail.test"'}),
+        ("Users, by family name", "Users", {"filter": 'name.familyName eq "Hire12x"'}),
+        ("Users, by its beginning", "Users", {"filter": 'name.familyName sw "Hire12x"'}),
         ("Groups, one", f"Groups/{group}", {}),
         ("Groups, a page", "Groups", {"count": 1}),
         ("Groups, by name", "Groups", {"filter": f'displayName eq "{c.fresh("Group")}"'}),
     ):
         with c.timed(f"SCIM GET {name}"):
-            scim.call("GET", path, **parameters)
+            answer = scim.call("GET", path, **parameters)
+            expect("id" in answer or answer["Resources"], name, "has no result")
     with c.timed("SCIM PUT Users"):
         scim.call("PUT", f"Users/{user}", scim.call("GET", f"Users/{user}") | {"title": "Buyer"})
     with c.timed("SCIM PATCH Users"):
