@@ -491,6 +491,12 @@ struct outbound_queue_item *outbound_queue_confirm(struct outbound_queue *o, uin
     return confirmed.head;
 }
 
+static void outbound_queue_delay(struct outbound_queue_list *list)
+{
+    for (struct outbound_queue_item *item = list->head; item; item = item->next)
+        item->is_delayed = item->packet ? item->packet->stamp_us != 0 : item->stored != 0;
+}
+
 struct outbound_queue_item *outbound_queue_resume(struct outbound_queue *o, uint64_t h)
 {
     assert(o->is_frozen && h >= o->acked_seq && h <= o->written_seq);
@@ -503,6 +509,8 @@ struct outbound_queue_item *outbound_queue_resume(struct outbound_queue *o, uint
         item->is_written = item->is_mark_asked = item->is_marked = item->is_mark_waived = false;
         o->unasked_count += item->message != 0;
     }
+    outbound_queue_delay(&o->sent);
+    outbound_queue_delay(&o->backlog);
     o->unwritten = o->sent.head;
     o->last_seq = seq;
     o->written_seq = o->acked_seq = h;

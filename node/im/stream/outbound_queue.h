@@ -16,7 +16,7 @@
  *   newest event per item (pep_notify.h). A room's join, leave or status code is never
  * replaced.
  * - After a resume, stanzas that the client lacks are renumbered from its count and get new
- *   marks. */
+ *   marks, and a delay stamp if their time is known. */
 #pragma once
 
 #include <stddef.h>

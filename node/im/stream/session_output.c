@@ -270,12 +270,13 @@ static void session_output_render(struct session *s, const struct outbound_queue
         session_output_render_blocks(s, item, wire);
 }
 
-/* Whether a resend can use the rendering that all recipients share. */
-static bool session_output_is_shared(const struct outbound_queue_item *item)
+/* Whether a resend is rendered anew: with a delay stamp, or from what all recipients share. */
+static bool session_output_renders_again(const struct outbound_queue_item *item)
 {
     const struct packet *p = item->packet;
-    return item->presence ? item->presence->rendering != NULL
-                          : p && (p->to_at || (item->is_room && p->rendering));
+    if (item->presence)
+        return item->presence->rendering != NULL;
+    return p && ((p->stamp_us && !item->bounce) || p->to_at || (item->is_room && p->rendering));
 }
 
 /* Takes the worker's buffer, because write() may render for another session. */
@@ -319,7 +320,7 @@ static void session_output_send(struct session *s, struct outbound_queue_item *i
     }
     struct strbuf wire = session_output_take_buffer(w);
     session_output_render(s, item, &wire);
-    if (s->outbound.has_acks && !session_output_is_shared(item)) {
+    if (s->outbound.has_acks && !session_output_renders_again(item)) {
         item->wire = mem_text(wire.data, wire.size);
         item->wire_size = wire.size;
     }

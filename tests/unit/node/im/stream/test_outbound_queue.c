@@ -211,6 +211,26 @@ static void numbering_continues_from_the_clients_h_after_a_resume(void **state)
     outbound_queue_done(&o);
 }
 
+static void a_resume_delays_what_has_a_time(void **state)
+{
+    (void)state;
+    struct outbound_queue o = {0};
+    struct outbound_queue_item *written = message_of(1), *waiting = message_of(2);
+    struct outbound_queue_item *timeless = occupant_of("ann");
+    written->packet->stamp_us = waiting->packet->stamp_us = 1;
+    outbound_queue_enable(&o, false);
+    outbound_queue_add(&o, written);
+    expect_write(&o, 1);
+    outbound_queue_add(&o, waiting);
+    outbound_queue_add(&o, timeless);
+    assert_false(written->is_delayed);
+    outbound_queue_freeze(&o);
+    free_all(outbound_queue_resume(&o, 0));
+    assert_true(written->is_delayed && waiting->is_delayed);
+    assert_false(timeless->is_delayed);
+    outbound_queue_done(&o);
+}
+
 static void presence_in_the_backlog_is_merged(void **state)
 {
     (void)state;
@@ -541,8 +561,9 @@ int main(void)
         cmocka_unit_test(stanzas_of_federated_rooms_have_a_size_limit),
         cmocka_unit_test(replacing_a_presence_takes_constant_time),
         cmocka_unit_test(queued_room_messages_are_limited),
+        cmocka_unit_test(a_resume_delays_what_has_a_time),
     };
-    size_t count = 12;
+    size_t count = 13;
     for (size_t i = 0; i < COUNT_OF(count_cases); i++)
         tests[count++] = (struct CMUnitTest){.name = count_cases[i].name,
                                              .test_func = counts_are_modulo_two_to_the_32,
