@@ -111,7 +111,8 @@ static const char *join_token(const struct cli_command *command, char buffer[TOK
 {
     if (!command->token || strcmp(command->token, "-") != 0)
         return command->token;
-    return fgets(buffer, TOKEN_LINE_SIZE, stdin) ? buffer : "";
+    return cli_command_read_secret("Token (not shown): ", buffer, TOKEN_LINE_SIZE) ? buffer
+                                                                                   : "";
 }
 
 struct join_progress {

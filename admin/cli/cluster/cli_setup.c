@@ -173,9 +173,9 @@ static int setup_read_secret(struct setup *s)
         (void)snprintf(s->secret, sizeof(s->secret), "%s", token);
         return CLI_EXIT_OK;
     }
-    if (isatty(STDIN_FILENO))
-        (void)fputs("Token (from presencectl node token on a node of the cluster): ", stderr);
-    if (fgets(s->secret, sizeof(s->secret), stdin) && s->secret[0] != '\n')
+    if (cli_command_read_secret("Token (from presencectl node token; not shown): ", s->secret,
+                                sizeof(s->secret)) &&
+        s->secret[0])
         return CLI_EXIT_OK;
     cli_output_error("create one on a node of the cluster: presencectl node token",
                      "the token is missing");

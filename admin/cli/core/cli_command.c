@@ -549,18 +549,18 @@ static bool read_hidden(FILE *terminal, FILE *output, const char *prompt, char *
     return is_read;
 }
 
-bool cli_command_read_secret(char *ret_text, size_t size)
+bool cli_command_read_secret(const char *prompt, char *ret_text, size_t size)
 {
-    return isatty(STDIN_FILENO)
-               ? read_hidden(stdin, stderr, "Secret (not shown): ", ret_text, size)
-               : read_line(stdin, ret_text, size);
+    return isatty(STDIN_FILENO) ? read_hidden(stdin, stderr, prompt, ret_text, size)
+                                : read_line(stdin, ret_text, size);
 }
 
 static int read_password(const struct cli_command *command, const char *user, bool is_new,
                          char *ret_text)
 {
     if (command->is_password_stdin) {
-        if (cli_command_read_secret(ret_text, CLI_PASSWORD_SIZE) && ret_text[0])
+        if (cli_command_read_secret("Password (not shown): ", ret_text, CLI_PASSWORD_SIZE) &&
+            ret_text[0])
             return 0;
         cli_output_error(NULL, "no password on standard input");
         return CLI_EXIT_USAGE;

@@ -153,7 +153,7 @@ int cli_command_ask(const struct cli_command *command, const char *warning);
 enum { CLI_PASSWORD_SIZE = 1025 };
 int cli_command_password(const struct cli_command *command, const char *user, char *ret_text);
 /* Reads a line of standard input, which a terminal does not echo. */
-bool cli_command_read_secret(char *ret_text, size_t size);
+bool cli_command_read_secret(const char *prompt, char *ret_text, size_t size);
 /* cli_command_password() for an existing password, with one prompt. */
 int cli_command_known_password(const struct cli_command *command, const char *user,
                                char *ret_text);

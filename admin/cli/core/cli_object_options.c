@@ -104,7 +104,7 @@ static bool option_read_file(const char *path, const struct object_field *field,
     char typed[OPTION_TYPED_SIZE];
     int c = 0;
 
-    if (is_typed && cli_command_read_secret(typed, sizeof(typed)))
+    if (is_typed && cli_command_read_secret("Secret (not shown): ", typed, sizeof(typed)))
         strbuf_add_text(text, typed);
     explicit_bzero(typed, sizeof(typed));
     while (file && !is_typed && text->size <= OPTION_FILE_MAX && (c = getc(file)) != EOF &&

@@ -120,9 +120,8 @@ class Machine:
                 self.on_output(output)
                 if output.endswith(("[y/N] ", "to confirm: ")):
                     os.write(terminal, f"{answer}\n".encode())
-                if secret and (prompt := re.search(r"([Pp]assword|Secret|Token).*: \Z", output)):
-                    if prompt[1] != "Token":  # turning the echo off discards earlier input
-                        wait_for("hidden input", lambda: not has_echo(terminal), LIMIT_S)
+                if secret and re.search(r"([Pp]assword|Secret|Token).*: \Z", output):
+                    wait_for("hidden input", lambda: not has_echo(terminal), LIMIT_S)
                     os.write(terminal, f"{secret}\n".encode())
         finally:
             process.kill()
