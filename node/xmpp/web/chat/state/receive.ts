@@ -8,6 +8,7 @@ import { alertEdit, alertMessage } from "./alerts";
 import { loadAnnouncements } from "./announcements";
 import { receiveCallError, receiveCallMessage, receiveJingle } from "./call_receive";
 import {
+  domain,
   explain,
   me,
   quietly,
@@ -64,6 +65,7 @@ import { changed, toast } from "./store";
 import { isReading, trimIfUnseen, view } from "./view";
 
 const TYPING_MS = 30_000;
+const RECENT_MS = 5 * 60_000;
 
 function receiveEvent(from: string, items: Element): void {
   const node = attribute(items, "node");
@@ -139,6 +141,18 @@ function record(conversation: Conversation, item: Item): boolean {
   return true;
 }
 
+/** The user's own server stamps what has only waited for the page. */
+function isHistory(message: Element): boolean {
+  return children(message, "delay").some((delay) => attribute(delay, "from") !== domain);
+}
+
+/** Also a message that the open page has missed during a short interruption. */
+function deservesAlert(message: Element, { time }: Item): boolean {
+  return (
+    !child(message, "delay") || time > Math.max(performance.timeOrigin, Date.now() - RECENT_MS)
+  );
+}
+
 function receiveContent(message: Element, isCarbon: boolean): void {
   receiveCallMessage(message);
   const address = addressOf(message);
@@ -155,7 +169,7 @@ function receiveContent(message: Element, isCarbon: boolean): void {
     return;
   if (conversation.room && item.author === ME) receiveReflection(item);
   // Another server's history may have been read before, which the page cannot know.
-  if (conversation.room?.isLocal === false && child(message, "delay"))
+  if (conversation.room?.isLocal === false && isHistory(message))
     return void conversation.timeline.add(item);
   if (isServer(address.jid) && !item.stanzaId && !item.id)
     return void receiveAnnouncement(conversation, item);
@@ -181,7 +195,7 @@ function receiveItem(
   reviseReply(conversation, item);
   if (!record(conversation, item) || item.author === ME || item.call) return;
   if (!isCarbon && child(message, "request", NS.receipts)) sendReceipt(conversation, item);
-  if (!child(message, "delay") || conversation.kind === "announcement")
+  if (deservesAlert(message, item) || conversation.kind === "announcement")
     void decided.then(() => alertMessage(conversation, item));
 }
 
