@@ -576,28 +576,31 @@ def resent_messages_have_a_delay_stamp():
     received = phone.received
     phone.answer = lambda element: None
 
-    def three_messages(wire):
+    def four_messages(wire):
         chat_message = wire.wait_message("chat")
         copy = carbon(wire.until(lambda e: carbon(e, "sent") is not None), "sent")
-        return chat_message, copy, wire.wait_message("room")
+        return chat_message, copy, wire.wait_message("room"), wire.wait_message("headline")
 
     chat(bob, phone.jid, line("chat"))
     sync(bob)
     chat(desk, bob.jid, line("copy"))
     sync(desk)
     occupant.say(bob, room, "room")
-    expect(all(m.find(DELAY) is None for m in three_messages(phone)), "a live message is delayed")
+    bob.wait_message("room")
+    chat(bob, phone.jid, line("headline"), "headline")
+    expect(all(m.find(DELAY) is None for m in four_messages(phone)), "a live message is delayed")
     cut_at = time.time()
     phone.cut()
     again = Wire(server(), True)
     again.login(a)
     expect(again.resume(phone.sm_id, received).tag == SM + "resumed", "not resumed")
-    for message, stamped_by in zip(three_messages(again), (DOMAIN, DOMAIN, room)):
+    for message, stamped_by in zip(four_messages(again), (DOMAIN, DOMAIN, room, DOMAIN)):
         delays = message.findall(DELAY)
         expect([delay.get("from") for delay in delays] == [stamped_by], show(message))
         expect(0 <= cut_at - datetime.fromisoformat(delays[0].get("stamp")).timestamp() < LIMIT_S,
                show(message))
-        expect(message.find("{urn:xmpp:sid:0}stanza-id") is not None, show(message))
+        has_id = message.find("{urn:xmpp:sid:0}stanza-id") is not None
+        expect(has_id == (message.get("type") != "headline"), show(message))
 
 
 @case

@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "base/util/mem.h"
 #include "node/im/core/im_worker.h"
@@ -62,6 +63,16 @@ static bool session_output_was_delivered(const struct session *s, const struct p
             read_inbox_has(im_view(s->worker->im), s->live.bare, p->index) == 0);
 }
 
+/* Returns a reference. A message that is not stored gets a time, because a resend needs one. */
+static struct packet *session_output_timed(const struct session *s, struct packet *p)
+{
+    if (p->stamp_us || !s->is_resumable || p->kind >= PACKET_ERROR || p->has_no_content)
+        return packet_ref(p);
+    struct packet *copy = packet_new(p);
+    copy->stamp_us = wallclock_us();
+    return copy;
+}
+
 void session_output_packet(struct session *s, struct packet *p, enum packet_wrap wrap,
                            bool is_delayed, bool is_row)
 {
@@ -80,10 +91,10 @@ void session_output_packet(struct session *s, struct packet *p, enum packet_wrap
         outbound_queue_item_free(item);
         return;
     }
-    item->packet = packet_ref(p);
+    item->packet = session_output_timed(s, p);
     item->wrap = wrap;
-    item->is_delayed =
-        p->stamp_us && (is_delayed || p->is_late || s->outbound.is_frozen || item->early);
+    item->is_delayed = (p->stamp_us && (is_delayed || p->is_late || item->early)) ||
+                       (item->packet->stamp_us && s->outbound.is_frozen);
     item->message = is_row ? p->index : 0;
     item->stored = item->message;
     item->can_wait = !p->is_important && p->kind != PACKET_ERROR &&
