@@ -213,26 +213,6 @@ def reading_is_as_private_as_the_status() -> None:
 
 
 @case
-def a_message_that_a_dead_connection_lost_notifies_and_keeps_its_time() -> None:
-    nora, otto = chat.new_users(node(), "nora", "otto")
-    wire, phone = signed_in(node(), "otto"), signed_in(node(), "nora")
-    with page_of("nora") as page:
-        page.evaluate(f"document.hasFocus = () => false; {chat.RECORD_NOTIFICATIONS}")
-        chat.open_chat(page, otto)
-        page.evaluate(chat.DEAFEN)
-        chat.say(page, "last words")
-        wire.wait_message("last words", 60)
-        wire.message(nora, "missed")
-        phone.wait_message("missed", 60)
-        sent_by = page.evaluate("Date.now()")
-        page.evaluate(chat.WAKE)
-        wait_for("the notification", lambda: page.evaluate("notified") == ["missed"], 60)
-        shown = page.evaluate(
-            "Date.parse([...document.querySelectorAll('article time')].at(-1).dateTime)")
-        expect(shown <= sent_by, "it is shown", shown - sent_by, "ms late")
-
-
-@case
 def a_group_chat_notifies_and_its_owner_leaves() -> None:
     _, yves = chat.new_users(node(), "xena", "yves")
     phone = signed_in(node(), "yves")

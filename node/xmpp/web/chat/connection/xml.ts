@@ -42,6 +42,7 @@ export const NS = {
   reference: "urn:xmpp:reference:0",
   reply: "urn:xmpp:reply:0",
   styling: "urn:xmpp:styling:0",
+  time: "urn:xmpp:time",
   reporting: "urn:xmpp:reporting:1",
   retract: "urn:xmpp:message-retract:1",
   roster: "jabber:iq:roster",

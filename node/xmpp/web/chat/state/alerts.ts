@@ -11,6 +11,7 @@ import type { Address } from "./parse";
 import { nameOf } from "./people";
 import { type Invitation, preferences, setPreferences } from "./preferences";
 import { stateOf } from "./presence";
+import { RECENT_MS } from "./server_clock";
 import { isSilenced } from "./status";
 import { toast } from "./store";
 import { isAttentive, isReading, view } from "./view";
@@ -67,6 +68,18 @@ function once(name: string, action: () => void): void {
   });
 }
 
+/** Whether no tab has alerted for this a while ago. Tabs that get it together may all alert. */
+async function isNews(id: string): Promise<boolean> {
+  const name = `alerted ${id}`;
+  const { held = [] } = await navigator.locks.query();
+  const remember = () => new Promise((resolve) => setTimeout(resolve, RECENT_MS));
+  setTimeout(
+    () => void navigator.locks.request(name, { mode: "shared" }, remember),
+    QUIET_MS / 2,
+  );
+  return !held.some((lock) => lock.name === name);
+}
+
 /** id: the same in every tab. */
 function alert(address: Address, title: string, body: string, id = ""): void {
   const { hasSound } = preferences;
@@ -79,10 +92,12 @@ function alert(address: Address, title: string, body: string, id = ""): void {
     once(`alert ${address.jid} ${id}`, () => void notify(address, { title, body, hasSound }));
 }
 
-export function alertMissedCall(jid: string): void {
+export function alertMissedCall(jid: string, callId: string): void {
   toast(t("Missed call from {0}", nameOf(jid)));
-  alert({ jid, kind: "chat" }, nameOf(jid), t("Missed call"), "missed");
-  notified.add(jid);
+  void isNews(`${jid} ${callId}`).then((isNew) => {
+    if (isNew) alert({ jid, kind: "chat" }, nameOf(jid), t("Missed call"), "missed");
+    notified.add(jid);
+  });
 }
 
 export function alertFailedUpload(conversation: Conversation, name: string): void {
@@ -94,6 +109,11 @@ export function alertFailedUpload(conversation: Conversation, name: string): voi
 /** Which messages notify, unless it is muted. */
 export function levelOf({ room, notify, isGroupChat }: Conversation): "all" | "mentions" {
   return room ? notify || (isGroupChat ? "all" : preferences.roomAlerts) : "all";
+}
+
+function isRetracted({ timeline }: Conversation, stanzaId: string): boolean {
+  const shown = timeline.messages.findLast(({ original }) => original.stanzaId === stanzaId);
+  return shown?.kind === "tombstone";
 }
 
 /** For a new message. In a muted conversation only a mention alerts. */
@@ -112,6 +132,11 @@ export async function alertMessage(conversation: Conversation, item: Item): Prom
   // Whether it is muted may not be known yet.
   if (counter.summary.isInDoubt && !room) await refresh(jid).catch(() => {});
   if (counter.summary.unread === 0 || (conversation.isMuted && !isMention)) return;
+  if (
+    stanzaId &&
+    (isRetracted(conversation, stanzaId) || !(await isNews(`${jid} ${stanzaId}`)))
+  )
+    return;
   notified.add(jid);
   alert(
     conversation,

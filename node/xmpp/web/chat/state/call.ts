@@ -237,7 +237,7 @@ export class Call {
   alert(ms: number): void {
     this.phase = "ringing";
     this.after(ms, () => {
-      alertMissedCall(bare(this.peer));
+      alertMissedCall(bare(this.peer), this.id);
       if (this.waiting) this.hangUp("timeout");
       else this.close();
     });
@@ -366,7 +366,7 @@ export function holdCall(next: Waiting): void {
 }
 
 export function dropWaiting(isMissed: boolean): void {
-  if (isMissed) alertMissedCall(bare(calls.next!.from));
+  if (isMissed) alertMissedCall(bare(calls.next!.from), calls.next!.id);
   calls.next = undefined;
   if (!calls.current?.isOffered) closeNotifications(CALL_TAG);
   changedNow();

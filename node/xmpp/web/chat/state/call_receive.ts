@@ -11,6 +11,7 @@ import { readCallSignal, readReason } from "./call_text";
 import { explain, iq, me, send, StanzaError, stream } from "./client";
 import { addressOf, archivedMessage } from "./parse";
 import { maySeeUser } from "./presence";
+import { ageMs, isRecent } from "./server_clock";
 import { toast } from "./store";
 
 const STORED_MS = 700; // for the stored signals that follow a stored proposal
@@ -37,16 +38,16 @@ function receiveSecond(next: Waiting): void {
   const action = calls.next ? "reject" : "ringing";
   if (maySeeUser(bare(from)))
     sendSignal(from, { id, action, reason: "busy", isMissed: action === "reject" });
-  if (calls.next) alertMissedCall(bare(from));
+  if (calls.next) alertMissedCall(bare(from), id);
   else holdCall(next);
 }
 
 function receiveProposal(
   from: string,
   { id, hasVideo = false }: CallSignal,
-  ageMs: number,
+  waitedMs: number,
 ): void {
-  if (!site.hasCalls || ageMs >= RING_MS || settled.includes(id)) return;
+  if (!site.hasCalls || waitedMs >= RING_MS || settled.includes(id)) return;
   settle(id);
   const own = calls.current;
   const isCrossing = own?.isOutgoing && own.peer === bare(from);
@@ -54,13 +55,13 @@ function receiveProposal(
   if (isCrossing && own.phase !== "preparing" && own.id < id)
     return sendSignal(from, { id, action: "reject", reason: "tie-break" });
   if (own && !isCrossing)
-    return receiveSecond({ id, from, hasVideo, until: Date.now() + RING_MS - ageMs });
+    return receiveSecond({ id, from, hasVideo, until: Date.now() + RING_MS - waitedMs });
   const { next } = calls;
   calls.next = undefined; // it waits on
   own?.hangUp("tie-break");
   calls.next = next;
   const call = new Call(id, from, false, hasVideo);
-  call.alert(RING_MS - ageMs);
+  call.alert(RING_MS - waitedMs);
   if (isCrossing) void call.answer(own.hasVideo && !own.screen);
   else if (maySeeUser(bare(from))) call.signal("ringing");
 }
@@ -68,7 +69,7 @@ function receiveProposal(
 function receiveFromPeer(call: Call, from: string, { action, reason }: CallSignal): void {
   if (!call.isOutgoing || call.phase === "answered") {
     if (from !== call.peer || (action !== "finish" && action !== "retract")) return;
-    if (call.isOffered && reason !== "tie-break") alertMissedCall(bare(from));
+    if (call.isOffered && reason !== "tie-break") alertMissedCall(bare(from), call.id);
     call.close(call.explainEnd(reason));
   } else if (action === "ringing") call.ringing(reason === "busy");
   else if (action === "proceed") {
@@ -81,6 +82,12 @@ function receiveFromPeer(call: Call, from: string, { action, reason }: CallSigna
   }
 }
 
+/** Whether the caller has given up before the call could ring here. */
+function endsUnheardCall({ id, action, reason }: CallSignal): boolean {
+  const isUnheard = !settled.includes(id) && calls.current?.id !== id;
+  return site.hasCalls && isUnheard && action === "retract" && reason !== "tie-break";
+}
+
 /** delayed: the element that may have the message's <delay/>. */
 export function receiveCallMessage(message: Element, delayed = message): void {
   const signal = readCallSignal(message);
@@ -88,16 +95,15 @@ export function receiveCallMessage(message: Element, delayed = message): void {
   const from = attribute(message, "from");
   const isOwn = bare(from) === me;
   if (signal.action === "propose") {
-    const sentAt = Date.parse(attribute(child(delayed, "delay"), "stamp"));
     if (isOwn) return;
-    if (sentAt)
-      setTimeout(
-        () => receiveProposal(from, signal, Math.max(0, Date.now() - sentAt)),
-        STORED_MS,
-      );
+    if (child(delayed, "delay"))
+      setTimeout(() => receiveProposal(from, signal, ageMs(delayed)), STORED_MS);
     else receiveProposal(from, signal, 0);
     return;
   }
+  const isFromStream = delayed === message;
+  if (!isOwn && isFromStream && isRecent(message) && endsUnheardCall(signal))
+    alertMissedCall(bare(from), signal.id);
   if (signal.action !== "ringing") settle(signal.id);
   const { current: call, next } = calls;
   if (next?.id === signal.id && signal.action !== "ringing" && (isOwn || from === next.from))
@@ -148,7 +154,7 @@ function receiveDirectCall(from: string, jingle: Element): string | undefined {
     return "unsupported-applications";
   if (settled.includes(attribute(jingle, "sid"))) return "busy";
   if (calls.current) {
-    alertMissedCall(bare(from));
+    alertMissedCall(bare(from), attribute(jingle, "sid"));
     return "busy";
   }
   const call = new Call(attribute(jingle, "sid"), from, false, media.includes("video"));
@@ -162,7 +168,7 @@ function receiveInCall(call: Call, jingle: Element): keyof typeof CONDITIONS | u
     const problem = call.explainEnd(readReason(jingle));
     if (call.phase === "answered") call.finish(problem ? "connectivity-error" : "success");
     else if (call.waiting) call.signal("reject", "timeout");
-    if (call.isOffered) alertMissedCall(bare(call.peer));
+    if (call.isOffered) alertMissedCall(bare(call.peer), call.id);
     return void call.close(problem);
   }
   if (call.phase === "answered") return call.session!.receive(jingle);

@@ -37,6 +37,7 @@ const SEARCH_AGAIN_MS = 5000;
 const REFLECTION_MS = 10_000;
 const TEXT_MAX = 16_000;
 const QUOTE_MAX = 160;
+const NOTICE_PREFIX = "notice-";
 
 interface Outgoing {
   conversation: Conversation;
@@ -56,6 +57,15 @@ interface Outgoing {
 
 /** The stored ones stay for a while, because another server's error comes later. */
 const outbox = new Map<string, Outgoing>();
+
+/** For a typing notice, a receipt or a marker, whose failure the user need not know. */
+function newNoticeId(): string {
+  return NOTICE_PREFIX + newId();
+}
+
+export function isNoticeId(id: string): boolean {
+  return id.startsWith(NOTICE_PREFIX);
+}
 
 function envelope({ jid, kind }: Conversation, id: string, payload: (Stanza | "")[]): Stanza {
   return stx`<message xmlns="jabber:client" to="${jid}" type="${kind === "room" ? "groupchat" : "chat"}" id="${id}">${payload}${
@@ -476,7 +486,7 @@ export function sendTyping(conversation: Conversation, isTyping: boolean): void 
   )
     return;
   send(
-    envelope(conversation, newId(), [
+    envelope(conversation, newNoticeId(), [
       isTyping
         ? stx`<composing xmlns="${NS.chatStates}"/>`
         : stx`<paused xmlns="${NS.chatStates}"/>`,
@@ -496,10 +506,18 @@ export function sendReceipt(conversation: Conversation, { id }: Item): void {
     counter.hasPosition ||
     timeline.messages.some(({ author }) => author === ME);
   if (id && isKnown && sharesReading(conversation))
-    send(envelope(conversation, newId(), [stx`<received xmlns="${NS.receipts}" id="${id}"/>`]));
+    send(
+      envelope(conversation, newNoticeId(), [
+        stx`<received xmlns="${NS.receipts}" id="${id}"/>`,
+      ]),
+    );
 }
 
 export function sendDisplayed(conversation: Conversation, { id }: Item): void {
   if (id && sharesReading(conversation))
-    send(envelope(conversation, newId(), [stx`<displayed xmlns="${NS.markers}" id="${id}"/>`]));
+    send(
+      envelope(conversation, newNoticeId(), [
+        stx`<displayed xmlns="${NS.markers}" id="${id}"/>`,
+      ]),
+    );
 }

@@ -34,6 +34,7 @@ import { findMention } from "./mentions";
 import {
   flushOutbox,
   isInOutbox,
+  isNoticeId,
   receiveBounce,
   receiveReflection,
   rememberReturned,
@@ -61,11 +62,11 @@ import {
   receiveRoster,
   requests,
 } from "./roster";
+import { isRecent } from "./server_clock";
 import { changed, toast } from "./store";
 import { isReading, trimIfUnseen, view } from "./view";
 
 const TYPING_MS = 30_000;
-const RECENT_MS = 5 * 60_000;
 
 function receiveEvent(from: string, items: Element): void {
   const node = attribute(items, "node");
@@ -113,8 +114,11 @@ function receiveRoomNotice(room: Room, message: Element, item: Item): boolean {
     quietly(loadInfo(room));
     quietly(refresh(room.jid));
   }
+  if (item.kind !== "subject") return false;
   // The subject that ends a join is no news.
-  return item.kind === "subject" && (!item.stanzaId || child(message, "delay") !== undefined);
+  const endsJoin = !room.hasSubject && child(message, "delay") !== undefined;
+  room.hasSubject = true;
+  return endsJoin || !item.stanzaId;
 }
 
 /** During an upgrade, the server does not keep it yet. */
@@ -144,13 +148,6 @@ function record(conversation: Conversation, item: Item): boolean {
 /** The user's own server stamps what has only waited for the page. */
 function isHistory(message: Element): boolean {
   return children(message, "delay").some((delay) => attribute(delay, "from") !== domain);
-}
-
-/** Also a message that the open page has missed during a short interruption. */
-function deservesAlert(message: Element, { time }: Item): boolean {
-  return (
-    !child(message, "delay") || time > Math.max(performance.timeOrigin, Date.now() - RECENT_MS)
-  );
 }
 
 function receiveContent(message: Element, isCarbon: boolean): void {
@@ -195,14 +192,15 @@ function receiveItem(
   reviseReply(conversation, item);
   if (!record(conversation, item) || item.author === ME || item.call) return;
   if (!isCarbon && child(message, "request", NS.receipts)) sendReceipt(conversation, item);
-  if (deservesAlert(message, item) || conversation.kind === "announcement")
+  if (isRecent(message) || conversation.kind === "announcement")
     void decided.then(() => alertMessage(conversation, item));
 }
 
-/** The error for a message of an earlier page. Those for typing notices and receipts do not wait on the server. */
+/** The error for a message of an earlier page. */
 function receiveLateBounce(message: Element, problem: string): Conversation | undefined {
   const [id, from] = [attribute(message, "id"), bare(attribute(message, "from"))];
-  if (!id || isInOutbox(id) || !from.includes("@") || rooms.has(from)) return undefined;
+  if (!id || isNoticeId(id) || isInOutbox(id) || !from.includes("@") || rooms.has(from))
+    return undefined;
   const isShown = conversations
     .get(from)
     ?.timeline.messages.some((one) => one.author === ME && one.id === id);

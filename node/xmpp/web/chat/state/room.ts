@@ -45,6 +45,8 @@ export interface RoomInfo {
 
 export class Room {
   phase: "out" | "joining" | "in" = "out";
+  /** Whether the room has sent its subject since the join. */
+  hasSubject = false;
   /** Why the user is out, for the user; and the error's condition. */
   problem = "";
   condition = "";
@@ -235,7 +237,7 @@ async function tryNicks(room: Room, nick: string, mayCreate: boolean): Promise<b
 /** Resolves with whether the room was created; `phase` and `problem` have the outcome. */
 export function join(room: Room, nick: string, mayCreate = false): Promise<boolean> {
   if (room.phase !== "out") return room.joining!;
-  Object.assign(room, { phase: "joining", problem: "", condition: "" });
+  Object.assign(room, { phase: "joining", hasSubject: false, problem: "", condition: "" });
   changed();
   return (room.joining = tryNicks(room, nick, mayCreate));
 }

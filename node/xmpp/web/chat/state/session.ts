@@ -39,6 +39,7 @@ import { endPush } from "./push";
 import { receive } from "./receive";
 import { forgetOccupancy } from "./room";
 import { loadBlocked, loadRoster, requests } from "./roster";
+import { readServerClock } from "./server_clock";
 import { loadScript } from "./scripts";
 import { announce, forgetAnnounced, isAnnounced } from "./status";
 import { batched, changed, onChange } from "./store";
@@ -228,6 +229,7 @@ export function startSession(next: Stream): void {
     changed,
     started() {
       beginSession(next, bare(next.jid));
+      quietly(readServerClock());
       quietly(begin());
     },
     resumed() {
