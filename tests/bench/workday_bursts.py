@@ -95,6 +95,7 @@ class Crowd:
         parts, groups = -(-users // PROCESS_CLIENTS), users // group
         firsts = [groups * part // parts * group for part in range(parts + 1)]
         self.processes: list[Any] = []
+        self.last_victim: Any = None
         for first, end in zip(firsts, firsts[1:], strict=False):
             load = {"first": first, "users": end - first, "group": group, "inflight": 64 // parts}
             command = cluster.load.command(cluster, "bursts", DAILY | load | options, LIMIT_S)
@@ -116,11 +117,17 @@ class Crowd:
             for key in answers[0]
         }
 
+    def next_victim(self) -> Any:
+        """A follower that still has clients. The leader can change between two failovers."""
+        victim = next(node for node in self.cluster.followers() if node is not self.last_victim)
+        self.last_victim = victim
+        return victim
+
     def burst(self, name: str, number: int, restarts: bool = True) -> Figures:
         """A failover kills a follower, so that it includes no election. The counters are those of
         one operation, and include the bystanders' share."""
         figures: Figures = {}
-        victim = self.cluster.followers()[FAILOVERS.index(name)] if name in FAILOVERS else None
+        victim = self.next_victim() if name in FAILOVERS else None
         self.ask("settle")
         is_ours = self.cluster.kind == "presenced"
         counted = [node for node in self.cluster.living() if node != victim] if is_ours else []
