@@ -25,6 +25,8 @@ enum service_fault {
     SERVICE_FAULT_MOVES = 1 << 12,      /* clients change nodes as the quorum returns */
     SERVICE_FAULT_STOPS = 1 << 13,      /* a pair's nodes stop, and hand over their votes */
     SERVICE_FAULT_ALL = (1 << 14) - 1,
+    /* Only on request: proposals often lose their results, as they rarely do in a snapshot. */
+    SERVICE_FAULT_LOST_RESULTS = 1 << 14,
     /* The faults that make nodes lag. */
     SERVICE_FAULT_ROUGH = ((1 << 5) - 1) | SERVICE_FAULT_HUNG_DISKS | SERVICE_FAULT_STOPS,
 };

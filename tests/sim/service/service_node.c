@@ -260,7 +260,7 @@ void service_node_start(struct service_node *n)
     n->is_closed = false;
     n->started_us = s->clock.now_us;
     n->replica = service_replica_new(n->node, s->ids[n->number], &s->clock, prng_next(&s->prng),
-                                     s->faults & SERVICE_FAULT_HANGS);
+                                     s->faults);
     n->age_ms = 1000 + service_below(s, AGE_MAX_MS);
     for (int i = 0; i <= SERVICE_WORKERS; i++) {
         (void)loop_new("loop", MAILBOX_MAX, &n->loops[i]);

@@ -15,12 +15,14 @@
 #include "replication/raft/proposal_queue.h"
 #include "replication/replicator.h"
 #include "replication/state/statedb.h"
+#include "tests/sim/service/service_life.h"
 #include "tests/sim/service/service_mutant.h"
 
 enum {
     HOP_US = 100,
     HANG_US = 400 * SIM_CLOCK_MS, /* longest hang; one hop in HANG_RATE hangs */
     HANG_RATE = 8,
+    LOST_RESULT_RATE = 50,                    /* one in so many */
     LEADERLESS_HANG_US = 3000 * SIM_CLOCK_MS, /* one hop in two, until there is a leader */
     LEADERLESS_LOOK_US = 10 * SIM_CLOCK_MS,
     IN_FLIGHT_MAX = 16384,
@@ -60,7 +62,7 @@ struct replica {
     struct sim_clock_event hop, notify_all;
     struct sim_clock_event refusal; /* for the mutant sure-refusal */
     uint64_t hung_until_us;         /* or until there is a leader */
-    bool may_hang, is_closed;
+    bool may_hang, loses_results, is_closed;
 };
 
 /* ---- Proposals -------------------------------------------------------------------------- */
@@ -88,7 +90,9 @@ static void pending_call_answer(struct loop_call *e, int rc)
 void service_replica_answered(struct proposal *p)
 {
     struct loop_call *e = CONTAINER_OF(p, struct loop_call, proposal);
-    pending_call_answer(e, p->rc);
+    const bool is_lost = p->rc == 0 && e->replica->loses_results &&
+                         prng_below(&e->replica->prng, LOST_RESULT_RATE) == 0;
+    pending_call_answer(e, is_lost ? ERR_UNKNOWN : p->rc);
     pending_call_free(e);
 }
 
@@ -312,13 +316,14 @@ void service_replica_applied(struct replica *r, uint64_t index)
 /* ---- Lifecycle --------------------------------------------------------------------------- */
 
 struct replica *service_replica_new(struct sim_node *node, uint64_t node_id,
-                                    struct sim_clock *clock, uint64_t seed, bool may_hang)
+                                    struct sim_clock *clock, uint64_t seed, uint32_t faults)
 {
     struct replica *r = mem_zeroed(1, sizeof(*r));
     r->node = node;
     r->node_id = node_id;
     r->clock = clock;
-    r->may_hang = may_hang;
+    r->may_hang = faults & SERVICE_FAULT_HANGS;
+    r->loses_results = faults & SERVICE_FAULT_LOST_RESULTS;
     r->hop = (struct sim_clock_event){.happens = hop_happens, .arg = r};
     r->refusal = (struct sim_clock_event){.happens = refusal_happens, .arg = r};
     r->notify_all = (struct sim_clock_event){.happens = tell_all_happens, .arg = r};

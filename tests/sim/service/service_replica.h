@@ -11,9 +11,9 @@
 #include "replication/replica.h"
 #include "tests/sim/sim_node.h"
 
-/* may_hang: the replication thread is sometimes slow to read its mailbox. */
+/* faults: the run's mask, of which the hangs and the lost results happen here. */
 struct replica *service_replica_new(struct sim_node *node, uint64_t node_id,
-                                    struct sim_clock *clock, uint64_t seed, bool may_hang);
+                                    struct sim_clock *clock, uint64_t seed, uint32_t faults);
 /* Call when no listener is left. */
 void service_replica_free(struct replica *r);
 
