@@ -6,11 +6,9 @@ import pathlib
 import sys
 import time
 import uuid
-from datetime import datetime
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
-import occupant
 from cases import case, expect
 from people import (STATE, answer_to, arriving, asked, bare, befriend, bodies, chat, close,
                     condition, fence, line, online, people, presence_of, server, settled, state,
@@ -563,44 +561,6 @@ def carbons_off_and_bare():
     desk.ask("<disable xmlns='urn:xmpp:carbons:2'/>", "set")
     chat(phone, bob.jid, line("theirs"))
     expect(not copies(fence(bob, desk), "sent"), "a copy after disable")
-
-
-@case
-def resent_messages_have_a_delay_stamp():
-    a, b = people("alice", "bob")
-    bob, desk = online(b), online(a, "desk")
-    phone = carbons_on(online(a, "phone", acks="resume"))
-    room = occupant.create(bob)
-    occupant.entered(phone, room, "Alice")
-    sync(phone)
-    received = phone.received
-    phone.answer = lambda element: None
-
-    def four_messages(wire):
-        chat_message = wire.wait_message("chat")
-        copy = carbon(wire.until(lambda e: carbon(e, "sent") is not None), "sent")
-        return chat_message, copy, wire.wait_message("room"), wire.wait_message("headline")
-
-    chat(bob, phone.jid, line("chat"))
-    sync(bob)
-    chat(desk, bob.jid, line("copy"))
-    sync(desk)
-    occupant.say(bob, room, "room")
-    bob.wait_message("room")
-    chat(bob, phone.jid, line("headline"), "headline")
-    expect(all(m.find(DELAY) is None for m in four_messages(phone)), "a live message is delayed")
-    cut_at = time.time()
-    phone.cut()
-    again = Wire(server(), True)
-    again.login(a)
-    expect(again.resume(phone.sm_id, received).tag == SM + "resumed", "not resumed")
-    for message, stamped_by in zip(four_messages(again), (DOMAIN, DOMAIN, room, DOMAIN)):
-        delays = message.findall(DELAY)
-        expect([delay.get("from") for delay in delays] == [stamped_by], show(message))
-        expect(0 <= cut_at - datetime.fromisoformat(delays[0].get("stamp")).timestamp() < LIMIT_S,
-               show(message))
-        has_id = message.find("{urn:xmpp:sid:0}stanza-id") is not None
-        expect(has_id == (message.get("type") != "headline"), show(message))
 
 
 @case

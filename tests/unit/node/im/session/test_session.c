@@ -131,7 +131,7 @@ static void a_stream_is_resumed_without_loss_or_repetition(void **state)
     imclient_resume(&t->b2, &t->w, &t->b, (uint32_t)h);
     assert_int_equal(t->b2.resumed, SESSION_RESUMED);
     assert_int_equal(t->b2.resumed_h, 2); /* presence and a message */
-    imclient_expect(&t->b2, "M " ALICE "/x 2");
+    imclient_expect(&t->b2, "M " ALICE "/x 2 [late]");
     assert_int_equal(t->b2.seqs[0], h + 1);
     imclient_await(&t->b2, "M " ALICE "/x 3 [late]");
     imclient_await(&t->b2, "P " ALICE "/x available 2");
