@@ -31,7 +31,11 @@ def four_messages(wire):
 @case
 def each_kind_has_one_delay_stamp():
     a, b = people("alice", "bob")
-    bob, desk, phone = online(b), online(a, "desk"), online(a, "phone", acks="resume")
+    bob, laptop, phone = (
+        online(b),
+        online(a, "laptop"),
+        online(a, "phone", acks="resume"),
+    )
     phone.ask("<enable xmlns='urn:xmpp:carbons:2'/>", "set")
     room = occupant.create(bob)
     occupant.entered(phone, room, "Alice")
@@ -41,8 +45,8 @@ def each_kind_has_one_delay_stamp():
 
     chat(bob, phone.jid, line("chat"))
     sync(bob)
-    chat(desk, bob.jid, line("copy"))
-    sync(desk)
+    chat(laptop, bob.jid, line("copy"))
+    sync(laptop)
     occupant.say(bob, room, "room")
     bob.wait_message("room")
     chat(bob, phone.jid, line("headline"), "headline")
