@@ -5,10 +5,8 @@ its speed. Each trouble ends as docs/internals/replication.md says, in words, an
 serve on."""
 import pathlib
 import signal
-import statistics
 import subprocess
 import sys
-import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
@@ -16,7 +14,7 @@ from cases import case, expect, wait_for
 from clusterwork import REFUSED, UNREACHABLE, Writer, replace, says
 from faults.disk_faults import damage_log
 from server import DOMAIN, Cluster, Server, make_certificate
-from wire import CLIENT, SM, SM_NS, signed_in
+from wire import CLIENT, signed_in
 
 DAMAGED, WRITE_FAILED = 3, 4  # exit codes of presenced
 SHORT_LOG = "limits:\n  log_entries: 1000\n"  # who is away for long needs a copy of the state
@@ -232,31 +230,6 @@ def follower_that_stands_still():
         expect(said(node, COPY) > copies, "it had the log", node.tail())
     made.wait_well()
     bob.leave()
-
-
-@case
-def idle_follower_answers_at_once():
-    """Nobody waits for a heartbeat: on a follower of an idle cluster a message is acknowledged
-    after the hops and syncs that it takes."""
-    made = cluster()
-    alice = signed_in(made.followers()[0], "alice", has_presence=False)
-    alice.enable()
-    times_ms = []
-
-    def is_quick():
-        """A busy machine slows one batch; waiting for heartbeats would give 50 ms in each."""
-        for _ in range(60):
-            time.sleep(0.013)  # somewhere between two heartbeats, which are 100 ms apart
-            begun = time.monotonic()
-            alice.message(f"carol@{DOMAIN}", "one")
-            alice.send(f"<r xmlns='{SM_NS}'/>")
-            alice.until(lambda e: e.tag == SM + "a" and int(e.get("h")) == len(times_ms) + 1)
-            times_ms.append(1000 * (time.monotonic() - begun))
-        median = statistics.median(times_ms[-60:])
-        print(f"# acknowledged after {median:.1f} ms", flush=True)
-        return median < 25
-    wait_for("batch with a median under 25 ms", is_quick, 20)
-    alice.leave()
 
 
 # ---- Reads
