@@ -92,6 +92,7 @@ AUDIBLE = 300  # of a 16-bit sample
 CALL_MENU, AUDIO_CALL, VIDEO_CALL = (738, 28), (738, 86), (738, 112)
 MENU_BORDER, BORDER_GREY = (738, 134), [225, 225, 225]
 CAMERA_BUTTON, HANG_UP_BUTTON = (480, 555), (550, 555)
+HANG_UP_EDGE, BUTTON_BRIGHTNESS_MIN = (535, 555), 180
 
 
 def source_of(colour: list[int]) -> str | None:
@@ -222,8 +223,13 @@ class DinoParty:
         self.fill_screen(wait_for("the call's window", self.call_windows, LIMIT_S).pop())
 
     def press(self, x: int, y: int) -> None:
-        """The buttons appear when the pointer moves."""
-        self.desk.xdotool("mousemove", x, y - 100, "sleep", 0.2, "mousemove", x, y, "sleep", 0.5)
+        """Over video, the buttons appear when the pointer moves. An earlier click is lost."""
+
+        def are_shown() -> bool:
+            self.desk.xdotool("mousemove", x, y - 100, "mousemove", x, y)
+            return min(self.desk.colour_at(*HANG_UP_EDGE)) > BUTTON_BRIGHTNESS_MIN
+
+        wait_for("Dino's buttons", are_shown, LIMIT_S)
         self.desk.click(x, y)
 
     def toggle(self, source: str) -> None:
