@@ -183,14 +183,19 @@ static inline void clusterworld_answered(struct proposal *p, void *owner)
     proposal_release(p);
 }
 
+/* Waits for a leader: a node that has been without one for long refuses a proposal at once. */
 static inline void clusterworld_commit(struct clusterworld *w, size_t at,
                                        const Store__Command *command)
 {
-    struct proposal p = {.home = w->home, .answered = clusterworld_answered};
-    w->is_answered = false;
-    proposal_fill(&p, command);
-    assert_int_equal(replica_propose(w->nodes[at].replica, &p), 0);
-    CLUSTERWORLD_UNTIL(w, w->is_answered);
+    const uint64_t end_ms = monoclock_ms() + CLUSTERWORLD_DEADLINE_MS;
+    do {
+        struct proposal p = {.home = w->home, .answered = clusterworld_answered};
+        w->is_answered = false;
+        w->outcome = STORE__RESULT__OUTCOME__REFUSED; /* stays if there is no result */
+        proposal_fill(&p, command);
+        assert_int_equal(replica_propose(w->nodes[at].replica, &p), 0);
+        CLUSTERWORLD_UNTIL(w, w->is_answered);
+    } while (w->rc == ERR_NOT_LEADER && monoclock_ms() < end_ms);
 }
 
 /* The first node bootstraps a cluster for the domain sim.example. */
