@@ -171,7 +171,7 @@ void cli_output_print(struct cli_table *t)
 static void print_safe(const char *text, FILE *to)
 {
     CLEANUP(mem_release) char *safe = output_make_safe(text);
-    (void)fputs(safe, to);
+    (void)fputs(safe, to); /* NOLINT(clang-analyzer-unix.Malloc): CLEANUP() frees it */
 }
 
 void cli_output_line(const char *format, ...)

@@ -304,6 +304,7 @@ static void teams_classify(struct ldap_sync *s, struct ldap_fetch_group *group)
         job_run_report(s->run, (struct job_item){0, group->name, NULL}, "team", "%zu members",
                        group->user_count);
     if (s->source.directory->shared_contact_groups &&
+        /* NOLINTNEXTLINE(clang-analyzer-core.NonNullParamChecker): a team has a name */
         strcmp(group->contact_name, LDAP_TEAMS_PERSONAL) == 0)
         job_run_report(s->run, (struct job_item){0, group->dn, NULL}, "warning",
                        "not shared: a contact group cannot be named " LDAP_TEAMS_PERSONAL);
