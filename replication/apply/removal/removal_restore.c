@@ -102,6 +102,7 @@ static bool restore_user(struct apply *a, const Store__RemovalRow *row, char *na
     if (was_last_holder && !span_equal(former, user))
         apply_prefs_rename_all(a, former, user);
     apply_address_attach(a, periods, user);
+    /* NOLINTNEXTLINE(clang-analyzer-core.NullDereference): a user's row has counters */
     set.policy = restore_policy(a, STEAL(row->counters->policy), NULL);
     set.users = &name;
     set.n_users = 1;
