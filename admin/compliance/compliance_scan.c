@@ -153,6 +153,7 @@ static int scan_select(const struct statedb_view *view, const struct compliance_
 {
     if (c->archived && read_room_is_notice(c->archived))
         return 0;
+    /* NOLINTNEXTLINE(clang-analyzer-core.NullDereference): one of the two is set */
     const bool is_imported = c->record ? c->record->sent_us != 0 : c->archived->is_past;
     if (query && (!compliance_query_matches(query, &c->m, is_imported) ||
                   !compliance_message_has_words(c, &query->words)))
@@ -362,7 +363,7 @@ int compliance_scan_run(struct compliance_scan *scan, const struct compliance_qu
         if (monoclock_ms() >= run.until_ms)
             break;
     }
-    return rc;
+    return rc; /* NOLINT(clang-analyzer-unix.Malloc): CLEANUP() frees it */
 }
 
 uint32_t compliance_scan_percent(const struct compliance_scan *scan)

@@ -283,7 +283,9 @@ static bool patch_apply_op(const struct scim_patch_op *op, json_t *object, size_
         return scim_error_set(error, 400, "tooMany",
                               "the paths need too many comparisons; send fewer operations");
     if (op->verb == PATCH_REMOVE && !target->part)
-        return json_object_set_new(object, last->name, patch_remove_items(op, items)) == 0;
+        return json_object_set_new(object, last->name, patch_remove_items(op, items)) == 0 ||
+               scim_error_set(error, 500, NULL, "the values of %s cannot be removed",
+                              last->name);
     if (patch_change_items(op, items) || op->verb == PATCH_REMOVE || json_is_null(op->value))
         return true;
     return (target->part && patch_add_match(target, items) && patch_change_items(op, items)) ||
