@@ -153,7 +153,7 @@ static int scan_select(const struct statedb_view *view, const struct compliance_
 {
     if (c->archived && read_room_is_notice(c->archived))
         return 0;
-    /* NOLINTNEXTLINE(clang-analyzer-core.NullDereference): one of the two is set */
+    /* NOLINTNEXTLINE(clang-analyzer-core.NullDereference): record or archived is set */
     const bool is_imported = c->record ? c->record->sent_us != 0 : c->archived->is_past;
     if (query && (!compliance_query_matches(query, &c->m, is_imported) ||
                   !compliance_message_has_words(c, &query->words)))

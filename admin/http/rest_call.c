@@ -342,7 +342,7 @@ static void rest_call_send(struct rest_call *c, struct span message)
     http_msg_done(m);
     c->inner = (struct http_exchange){.ops = &ops, .version = 20};
     m->method = SPAN("POST");
-    /* NOLINTNEXTLINE(clang-analyzer-core.NullDereference): only c->inner was reset */
+    /* NOLINTNEXTLINE(clang-analyzer-core.NullDereference): resetting inner keeps c->method */
     (void)http_msg_set_target(m, span_text(c->method->path));
     (void)http_msg_add(m, SPAN("te"), SPAN("trailers"));
     (void)http_msg_add(m, SPAN("content-type"), SPAN("application/grpc"));

@@ -296,7 +296,7 @@ static bool uploads_is_expired(const struct statedb_view *view, const Store__Upl
     cluster_settings_get(&settings, view);
     const uint32_t days =
         read_upload_days(view, row, settings.upload_keep_days, settings.archive_days);
-    /* NOLINTNEXTLINE(clang-analyzer-core.NullDereference): NULL is not an own row */
+    /* NOLINTNEXTLINE(clang-analyzer-core.NullDereference): without a row, it returned above */
     return days > 0 && row->stamp_us + days * UTC_TIME_DAY_US < monoclock_earliest_us();
 }
 

@@ -80,7 +80,7 @@ struct grant_credential_owner grant_credential_owner(const struct statedb_view *
         owner.state = GRANT_CREDENTIAL_DISABLED;
     } else {
         owner.state = GRANT_CREDENTIAL_PRESENT;
-        /* NOLINTNEXTLINE(clang-analyzer-core.NullDereference): rc is 1, so it was read */
+        /* NOLINTNEXTLINE(clang-analyzer-core.NullDereference): read_user() found the account */
         owner.role = rpc_table_role_parse(span_text(account->role));
     }
     return owner;

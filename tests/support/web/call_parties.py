@@ -92,6 +92,7 @@ AUDIBLE = 300  # of a 16-bit sample
 CALL_MENU, AUDIO_CALL, VIDEO_CALL = (738, 28), (738, 86), (738, 112)
 MENU_BORDER, BORDER_GREY = (738, 134), [225, 225, 225]
 CAMERA_BUTTON, HANG_UP_BUTTON = (480, 555), (550, 555)
+# A pixel of the hang-up button beside its icon: light while shown, unlike any test video.
 HANG_UP_EDGE, BUTTON_BRIGHTNESS_MIN = (535, 555), 180
 
 
@@ -177,22 +178,22 @@ class DinoParty:
         *("pulseaudio", "pulseaudio-utils"),
     )
 
-    def __init__(self, desk: Desk, user: str, contact: str) -> None:
-        self.desk, self.user, self.jid = desk, user, f"{user}@{DOMAIN}"
+    def __init__(self, desktop: Desk, user: str, contact: str) -> None:
+        self.desktop, self.user, self.jid = desktop, user, f"{user}@{DOMAIN}"
         self.call_id = 0
-        self.home: pathlib.Path = desk.home(user)
-        desk.run(user, *PULSEAUDIO)
+        self.home: pathlib.Path = desktop.home(user)
+        desktop.run(user, *PULSEAUDIO)
         wait_for("PulseAudio", (self.home / "pulse/native").exists, LIMIT_S)
         install_devices(self.home / ".local/share/gstreamer-1.0/plugins")
         give(self.home / ".local")
-        desk.start_dino(user, contact)
-        self.main_windows = wait_for("Dino's window", lambda: desk.windows("Dino"), LIMIT_S)
+        desktop.start_dino(user, contact)
+        self.main_windows = wait_for("Dino's window", lambda: desktop.windows("Dino"), LIMIT_S)
 
     def next_call(self) -> int:
         """Waits for a new call, and returns its ID."""
 
         def read() -> int:
-            with self.desk.dino_store(self.user) as store:
+            with self.desktop.dino_store(self.user) as store:
                 query = "SELECT max(id) FROM call WHERE id > ?"
                 return int(store.execute(query, [self.call_id]).fetchone()[0] or 0)
 
@@ -200,17 +201,17 @@ class DinoParty:
         return self.call_id
 
     def call_windows(self) -> set[str]:
-        return set(self.desk.windows("Dino")) - set(self.main_windows)
+        return set(self.desktop.windows("Dino")) - set(self.main_windows)
 
     def fill_screen(self, window: str) -> None:
-        self.desk.xdotool("windowmove", window, 0, 0, "windowsize", "--sync", window, *SIZE)
-        self.desk.xdotool("windowraise", window, "windowfocus", "--sync", window)
+        self.desktop.xdotool("windowmove", window, 0, 0, "windowsize", "--sync", window, *SIZE)
+        self.desktop.xdotool("windowraise", window, "windowfocus", "--sync", window)
 
     def call(self, jid: str, source: str | None = None) -> None:
-        self.desk.front("Dino")
-        self.desk.click(*CALL_MENU)
-        wait_for("the menu", lambda: self.desk.colour_at(*MENU_BORDER) == BORDER_GREY, LIMIT_S)
-        self.desk.click(*(VIDEO_CALL if source else AUDIO_CALL))
+        self.desktop.front("Dino")
+        self.desktop.click(*CALL_MENU)
+        wait_for("the menu", lambda: self.desktop.colour_at(*MENU_BORDER) == BORDER_GREY, LIMIT_S)
+        self.desktop.click(*(VIDEO_CALL if source else AUDIO_CALL))
         self.next_call()
         self.fill_screen(wait_for("the call's window", self.call_windows, LIMIT_S).pop())
 
@@ -218,7 +219,7 @@ class DinoParty:
         """With the action of its notification. Dino answers a video call with its camera."""
         action = f"[<(1, {self.next_call()})>]"
         command = "gdbus call -e -d im.dino.Dino -o /im/dino/Dino -m org.gtk.Actions.Activate"
-        done = self.desk.run(self.user, *command.split(), "accept-call", action, "{}")
+        done = self.desktop.run(self.user, *command.split(), "accept-call", action, "{}")
         expect(done.wait(LIMIT_S) == 0, "Dino does not answer")
         self.fill_screen(wait_for("the call's window", self.call_windows, LIMIT_S).pop())
 
@@ -226,11 +227,11 @@ class DinoParty:
         """Over video, the buttons appear when the pointer moves. An earlier click is lost."""
 
         def are_shown() -> bool:
-            self.desk.xdotool("mousemove", x, y - 100, "mousemove", x, y)
-            return min(self.desk.colour_at(*HANG_UP_EDGE)) > BUTTON_BRIGHTNESS_MIN
+            self.desktop.xdotool("mousemove", x, y - 100, "mousemove", x, y)
+            return min(self.desktop.colour_at(*HANG_UP_EDGE)) > BUTTON_BRIGHTNESS_MIN
 
         wait_for("Dino's buttons", are_shown, LIMIT_S)
-        self.desk.click(x, y)
+        self.desktop.click(x, y)
 
     def toggle(self, source: str) -> None:
         self.press(*CAMERA_BUTTON)
@@ -243,7 +244,7 @@ class DinoParty:
         heard = self.home / "heard"
         heard.unlink(missing_ok=True)
         options = "--device=speaker.monitor --raw --format=s16ne --latency-msec=100"
-        recorder = self.desk.run(self.user, "parec", *options.split(), heard)
+        recorder = self.desktop.run(self.user, "parec", *options.split(), heard)
 
         def is_audible() -> bool:
             data = heard.read_bytes() if heard.exists() else b""
@@ -256,7 +257,7 @@ class DinoParty:
 
     def sees(self, source: str | None) -> None:
         def is_shown() -> bool:
-            return source_of(self.desk.colour_at(SIZE[0] // 3, SIZE[1] // 2)) == source
+            return source_of(self.desktop.colour_at(SIZE[0] // 3, SIZE[1] // 2)) == source
 
         wait_for(f"picture '{source}' at Dino", is_shown, LIMIT_S)
 
@@ -265,9 +266,9 @@ class DinoParty:
 
     def describe(self) -> str:
         if folder := os.environ.get("PRESENCED_PICTURES"):
-            self.desk.picture(f"{folder}/{self.user}.png")
-        log = (self.desk.folder / "log").read_text(errors="replace").splitlines()
-        with self.desk.dino_store(self.user) as store:
+            self.desktop.picture(f"{folder}/{self.user}.png")
+        log = (self.desktop.folder / "log").read_text(errors="replace").splitlines()
+        with self.desktop.dino_store(self.user) as store:
             state = store.execute("SELECT state FROM call WHERE id = ?", [self.call_id]).fetchone()
         lines = [line for line in log if "(dino-im:" in line][-20:]
         return "\n".join([*lines, f"the call's state at Dino: {state}"])

@@ -204,7 +204,7 @@ static const char *admission_check_subject(struct phone_admission *a,
             !admission_is_node(a, a->clusters[i], source))
             continue;
         for (size_t k = 0; !named && k < a->gateway_count; k++)
-            /* NOLINTNEXTLINE(clang-analyzer-core.NullDereference): no gateway is NULL */
+            /* NOLINTNEXTLINE(clang-analyzer-core.NullDereference): the array has no NULL */
             if (strcasecmp(a->gateways[k]->address, subject->name) == 0)
                 named = a->gateways[k];
         reason = admission_context_selects(a, named ? named->tls_context : "", subject->name)
