@@ -53,6 +53,13 @@ static void import_finish(struct rpc_call *call)
     answer.is_dry_run = import->ask->is_dry_run;
     answer.refused = import->refused;
     answer.n_refused = import->refused_count;
+    answer.n_accepted = answer.is_dry_run ? import->count : 0;
+    answer.accepted = arena_zeroed(&call->arena, (answer.n_accepted + 1) * sizeof(void *));
+    for (size_t i = 0; i < answer.n_accepted; i++) {
+        answer.accepted[i] = RPC_MESSAGE_NEW(&call->arena, admin__import_row);
+        answer.accepted[i]->line = import->lines[i];
+        answer.accepted[i]->user = UNCONST(import->users[i]);
+    }
     rpc_call_finish(call, &answer.base);
 }
 
@@ -124,9 +131,11 @@ static bool import_check_row(struct rpc_call *call, const struct statedb_view *v
 {
     struct saslprep_text prepared;
     READ_OWNED Store__UserRow *stored = NULL;
-    if (read_user(view, span_text(user), &stored) == 1) {
-        import_refuse(call, row->line, user, RPC_STATUS_ALREADY_EXISTS,
-                      "the user already exists");
+    const int found = read_user(view, span_text(user), &stored);
+    if (found != 0) {
+        import_refuse(call, row->line, user,
+                      found < 0 ? RPC_STATUS_INTERNAL : RPC_STATUS_ALREADY_EXISTS,
+                      found < 0 ? "the store cannot be read" : "the user already exists");
         return false;
     }
     const int rc = saslprep_apply(span_text(row->password), &prepared);

@@ -27,6 +27,15 @@ struct import_state {
     size_t row_count, row_bytes;
 };
 
+static void import_count_existing(struct cli_import_report *r, size_t line, const char *user,
+                                  const char *reason)
+{
+    if (r->is_merge)
+        r->existing++;
+    else
+        cli_import_report_refuse(r, line, user, "ALREADY_EXISTS", reason);
+}
+
 static void import_send(struct import_state *s, bool has_more)
 {
     struct cli_import_report *r = s->report;
@@ -39,10 +48,17 @@ static void import_send(struct import_state *s, bool has_more)
     r->created += answer->created;
     for (size_t i = 0; i < answer->n_refused; i++) {
         const Admin__ImportRefusal *row = answer->refused[i];
-        if (r->is_merge && strcmp(row->code, "ALREADY_EXISTS") == 0)
-            r->existing++;
+        if (strcmp(row->code, "ALREADY_EXISTS") == 0)
+            import_count_existing(r, row->line, row->user, row->reason);
         else
             cli_import_report_refuse(r, row->line, row->user, row->code, row->reason);
+    }
+    for (size_t i = 0; i < answer->n_accepted; i++) {
+        const Admin__ImportRow *row = answer->accepted[i];
+        if (!cli_import_report_is_repeated(r, row->user))
+            continue;
+        r->created--;
+        import_count_existing(r, row->line, row->user, "the user appears twice in the list");
     }
     s->row_count = s->row_bytes = 0;
     arena_reset(&s->arena);

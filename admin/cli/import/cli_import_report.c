@@ -5,6 +5,7 @@
 
 #include "base/util/cleanup.h"
 #include "presenced/admin/v1/admin.rpc.h"
+#include "proto/auth/address.h"
 
 enum { REPORT_WARNINGS_MAX = 1000 }; /* distinct texts; further ones are printed at once */
 
@@ -36,6 +37,14 @@ void cli_import_report_begin(struct cli_import_report *r, struct cli_command *co
                                                 cli_command_flag(command, "with-deleted"),
                                     .refusals = json_array(),
                                     .warnings = json_object()};
+}
+
+bool cli_import_report_is_repeated(struct cli_import_report *r, const char *user)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    struct address address;
+    return r->is_dry_run && address_parse_in(span_text(user), &arena, &address) == 0 &&
+           hashmap_set(&r->planned, address_bare(&address), r);
 }
 
 void cli_import_report_refuse(struct cli_import_report *r, size_t line, const char *user,
@@ -133,6 +142,7 @@ int cli_import_report_end(struct cli_import_report *r, bool has_items)
         report_print_text(r, has_items);
     else if (r->exit_code == CLI_EXIT_OK) /* otherwise the error is the only document */
         report_print_data(r);
+    hashmap_done(&r->planned);
     json_decref(r->refusals);
     json_decref(r->warnings);
     return r->exit_code == CLI_EXIT_OK && r->refused > 0 ? CLI_EXIT_REFUSED : r->exit_code;

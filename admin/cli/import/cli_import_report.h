@@ -3,6 +3,7 @@
 #pragma once
 
 #include "admin/cli/core/cli_command.h"
+#include "base/util/hashmap.h"
 #include "presenced/admin/v1/admin.pb-c.h"
 
 struct cli_import_report {
@@ -12,6 +13,7 @@ struct cli_import_report {
     size_t created, existing, refused;
     size_t items, skipped, deleted; /* XEP-0227 only */
     bool has_conflicts;             /* an existing user was refused */
+    struct hashmap planned;         /* the IM addresses that a dry run would have created */
     json_t *refusals;               /* with -o json or yaml */
     json_t *warnings;               /* text -> {"warning", "count", "example"} */
     int exit_code;                  /* not 0: the import has stopped */
@@ -24,6 +26,10 @@ void cli_import_report_begin(struct cli_import_report *r, struct cli_command *co
 Admin__ImportUsersResponse *cli_import_report_create(struct cli_import_report *r,
                                                      Admin__ImportRow **rows, size_t count,
                                                      bool has_more);
+
+/* Records that the node has accepted a new user. Returns whether this is a dry run that would
+ * already have created that user, which the node cannot know. */
+bool cli_import_report_is_repeated(struct cli_import_report *r, const char *user);
 
 /* user may be empty. */
 void cli_import_report_refuse(struct cli_import_report *r, size_t line, const char *user,

@@ -83,9 +83,18 @@ static void import_user_count(struct cli_import_user *u,
 {
     struct cli_import_report *r = u->report;
     if (u->is_new) {
+        const bool is_repeated = cli_import_report_is_repeated(r, u->address.data);
+        if (is_repeated && !r->is_merge) {
+            cli_import_report_refuse(r, u->line, u->address.data, "ALREADY_EXISTS",
+                                     "the user appears twice in the files");
+            u->is_refused = true;
+            return;
+        }
         u->is_merge = r->is_merge && !answer->is_created;
-        r->existing += u->is_merge;
-        r->created += !u->is_merge;
+        if (u->is_merge || is_repeated)
+            r->existing++;
+        else
+            r->created++;
     }
     r->items += answer->taken - (u->is_new && !u->is_merge);
     r->skipped += answer->skipped;
@@ -195,7 +204,7 @@ static void import_user_create(struct cli_import_user *u, struct strbuf *ret_ref
     Admin__ImportUsersResponse *answer = cli_import_report_create(u->report, &rows, 1, false);
     if (answer && answer->n_refused > 0) {
         strbuf_add_text(ret_refusal, answer->refused[0]->reason);
-    } else if (answer) {
+    } else if (answer && !cli_import_report_is_repeated(u->report, u->address.data)) {
         u->is_new = false;
         u->report->created++;
     }

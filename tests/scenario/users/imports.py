@@ -282,6 +282,35 @@ def a_merge_joins_two_elements_of_one_user():
     expect("1 users created, 1 users existed, 2 items imported" in said, said)
 
 
+def outcome(content, name, *options, status):
+    result = json.loads(run(content, "-o", "json", *options, name=name, status=status))
+    refused = [(row["line"], row["code"]) for row in result["refused"]]
+    return result["created"], result["existing"], result["items"], refused
+
+
+@case
+def a_dry_run_finds_a_user_who_appears_twice():
+    """Each user of an XML file is a request of its own, and so are 500 rows of a table."""
+    def table(name):
+        names = [f"{name}{n}" for n in range(501)] + [bare(f"{name}0").upper()]
+        return "".join(f"{name},4 owls fly\n" for name in names)
+
+    def elements(name):
+        return document("\n".join([
+            user(name, contact("x")), user(name.upper(), contact("y")),
+            f"<user name='{name}' password='4 owls fly'/>",
+            f"<user name='{name}2' password='4 owls fly'/>", user(f"{name}2")]))
+
+    for content, name, options, expected in (
+            (table("ra"), "a.csv", [], (501, 0, 0, [(502, "ALREADY_EXISTS")])),
+            (table("rb"), "b.csv", ["--merge"], (501, 1, 0, [])),
+            (elements("rc"), "c.xml", [], (2, 0, 1, [(n, "ALREADY_EXISTS") for n in (5, 6, 8)])),
+            (elements("rd"), "d.xml", ["--merge"], (2, 3, 2, []))):
+        for dry_run in (["--dry-run"], []):
+            got = outcome(content, name, *options, *dry_run, status=0 if options else 1)
+            expect(got == expected, name, dry_run, got)
+
+
 @case
 def an_interrupted_import_continues():
     count, roster = 3000, contact(*(f"k{n}" for n in range(10)))
