@@ -17,7 +17,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 import occupant
 from cases import expect
 from directory_search import cpu_us, insert
-from messages import inbox
+from messages import inbox, index_files
 from messages.archive_query import query
 from messages.push_providers import Providers
 from messages.push_site import add_app, apns_options, enable
@@ -26,7 +26,7 @@ from server import ROOT, Cluster, Server
 from wire import CLIENT, Wire, signed_in
 
 PAGE_GROWTH_MAX, MESSAGE_GROWTH_MAX, MENTION_GROWTH_MAX = 1.2, 1.1, 2.0
-SCAN_GROWTH_MAX = 15  # files have no index, so a page that stays short reads the whole archive
+SHORT_PAGE_GROWTH_MAX = 3  # such a page reads all of the room's positions in the index
 PARTS = ("list", "positions", "files", "mentions")
 FILES_PAGE, FILE_EVERY, FEW_FILES, ROOM_MESSAGES = 30, 20, 10, 20
 UNREAD, WINDOW, ROUNDS = 3, 50, 3
@@ -168,7 +168,8 @@ def files(node: Server, history: int) -> tuple[float, float]:
             write(me, list(rooms), FILE_EVERY - 1, "groupchat")
         me.leave()
         node.stop()
-        me = signed_in(node.start(), "me", has_presence=False)
+        index_files.wait_current(node.start())
+        me = signed_in(node, "me", has_presence=False)
         cpu = first_files(node, me, many, FILES_PAGE), first_files(node, me, few, FEW_FILES)
         me.leave()
         print(
@@ -248,7 +249,7 @@ def main() -> int:
     if "files" in parts:
         with contextlib.closing(Server()) as node:
             ratios = files(node.start(), options.history)
-        limits = {"many": PAGE_GROWTH_MAX, "few": SCAN_GROWTH_MAX}
+        limits = {"many": PAGE_GROWTH_MAX, "few": SHORT_PAGE_GROWTH_MAX}
         for (which, limit), ratio in zip(limits.items(), ratios, strict=True):
             what = f"the first page of {which} files with ten times the history"
             checks.append((what, ratio, limit))
