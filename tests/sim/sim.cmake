@@ -100,8 +100,8 @@ foreach(test ${storage_tests})
                                GOLDEN_DIR="${PROJECT_SOURCE_DIR}/tests/unit/golden")
 endforeach()
 
-# Skips the cases that need the real RocksDB: those that damage the files of a write-ahead log
-# (the only ones with a space in their names), and those that kill a process.
+# Skips the cases that need the real RocksDB: those that damage its files (the only ones
+# with a space in their names), and those that kill a process.
 function(skip_sim_tests name pattern)
     target_sources(${name} PRIVATE tests/sim/skip_tests.c)
     target_compile_definitions(${name} PRIVATE SKIPPED_TESTS="${pattern}")

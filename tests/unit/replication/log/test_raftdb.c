@@ -409,8 +409,6 @@ static void a_table_with_a_damaged_start_does_not_shorten_the_log(void **state)
 int main(void)
 {
     struct CMUnitTest tests[COUNT_OF(damages) + 10] = {
-        cmocka_unit_test_setup_teardown(a_table_with_a_damaged_start_does_not_shorten_the_log,
-                                        log_setup, log_teardown),
         cmocka_unit_test_setup_teardown(reads_back_what_was_written, log_setup, log_teardown),
         cmocka_unit_test_setup_teardown(truncates_and_appends_in_one_write, log_setup,
                                         log_teardown),
@@ -423,6 +421,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_diverged_log_does_not_load, log_setup, log_teardown),
         {"torn WAL file reappears", a_torn_wal_file_may_reappear, log_setup, log_teardown,
          NULL},
+        {"damaged start of a table", a_table_with_a_damaged_start_does_not_shorten_the_log,
+         log_setup, log_teardown, NULL},
     };
     for (size_t i = 0; i < COUNT_OF(damages); i++)
         tests[10 + i] = (struct CMUnitTest){.name = damages[i].name,
