@@ -7,6 +7,7 @@
 #include "node/im/hub/hub_read.h"
 #include "node/im/hub/hub_receiver.h"
 #include "node/im/hub/hub_send.h"
+#include "node/im/hub/im_hub_core.h"
 #include "node/im/hub/watcher.h"
 #include "proto/presence/call_state.h"
 #include "tests/support/imcluster.h"
@@ -268,10 +269,12 @@ static void publish_as(const char *source, uint64_t device, int activities)
     assert_int_equal(publish(N1, request, activities), 0);
 }
 
+/* Waits for the change, because it is scheduled and a listing is not. */
 static void set_device(uint64_t device, uint64_t former, enum publication_device_state state)
 {
     hub_publish_set_device(hubs[N1], SPAN(ALICE),
                            &(struct publication_device){device, former, state});
+    UNTIL(hubs[N1]->publish_count == 0);
 }
 
 static void publications_follow_their_device(void **state)
