@@ -42,15 +42,17 @@ static void check_admin(struct arena *arena, const struct xml_node *n, bool is_s
 
 static void check_room_config(struct arena *arena, const struct muc_config *c)
 {
-    struct muc_config again;
-    const int rc = muc_config_parse(muc_config_form(arena, c), arena, &again);
+    const unsigned offered = c->fields & ~(unsigned)MUC_CONFIG_HAS_IS_LOGGED;
+    struct muc_config whole = *c, again;
+    whole.fields = 0; /* the form leaves nothing out */
+    const int rc = muc_config_parse(muc_config_form(arena, &whole), arena, &again);
 
     /* Only a form that left out the password may ask for one and have none. */
     if (c->is_protected && c->password.size == 0) {
         assert(rc < 0);
         return;
     }
-    assert(rc == 0 && (again.fields & c->fields) == c->fields);
+    assert(rc == 0 && (again.fields & offered) == offered);
     assert(span_equal(again.name, c->name) && again.privacy == c->privacy &&
            again.occupants_max == c->occupants_max && again.owners.count == c->owners.count);
 }
