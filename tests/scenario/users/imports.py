@@ -312,6 +312,14 @@ def a_dry_run_finds_a_user_who_appears_twice():
 
 
 @case
+def a_merge_refuses_a_name_of_another_user():
+    run("holder,4 owls fly\n", name="holder.csv")
+    server().ctl("user", "update", "holder", "--mail", bare("wanted"))
+    got = outcome("wanted,4 owls fly\n", "wanted.csv", "--merge", status=1)
+    expect(got == (0, 0, 0, [(1, "FAILED_PRECONDITION")]), got)
+
+
+@case
 def an_interrupted_import_continues():
     count, roster = 3000, contact(*(f"k{n}" for n in range(10)))
     account = user("name", roster)
