@@ -161,7 +161,7 @@ static void import_sift(struct rpc_call *call, const struct statedb_view *view)
         const bool is_exempt = row->is_migrated && call->caller.role == RPC_ROLE_ADMIN;
         if (!user || !directory_password_check(is_exempt ? &no_policy : &settings,
                                                span_text(row->password), "", user, &error)) {
-            /* In a refusal, ALREADY_EXISTS says that the row's user exists. */
+            /* Another user has this name. With ALREADY_EXISTS, --merge would skip the row. */
             if (error.status == RPC_STATUS_ALREADY_EXISTS)
                 error.status = RPC_STATUS_FAILED_PRECONDITION;
             import_refuse(call, row->line, user ? user : row->user, error.status,
